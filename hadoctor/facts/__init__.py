@@ -55,6 +55,7 @@ class Facts:
 
     def __init__(self, known: dict[type, Any], foreign: frozenset[type] = frozenset()) -> None:
         self._known = known
+        """The facts that an input supplied, by kind. A value may be `Unknown`."""
         self.foreign = foreign
         """The kinds of facts that do not apply to this type of input."""
         self._derived: dict[type, Any] = {}
@@ -87,6 +88,7 @@ class Facts:
     def merged(self, other: Facts) -> Facts:
         """Returns both sets of facts combined. A fact is known if either set knows it."""
         known = {**other._known, **self._known}
+        # Where both sets have a fact, this one wins, unless its value is Unknown.
         known.update(
             {kind: fact for kind, fact in other._known.items() if isinstance(known[kind], Unknown)}
         )

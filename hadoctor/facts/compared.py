@@ -1,4 +1,5 @@
-"""Declares how a fact is compared with the same fact from another node or another day.
+"""Declares how a fact is compared with the same fact from another node or another day. The comparison
+itself is in `hadoctor.diagnosis.compare`.
 
 Facts and their parts are records (named tuples). Every field is compared unless the record says otherwise
 with `@compared`. None and Unknown are not compared, and neither are floats, which are measurements. A
@@ -51,7 +52,8 @@ class Field(NamedTuple):
     partial: bool = False
     """Whether the collection may be incomplete, so that a missing entry proves nothing."""
     moves: bool = False
-    """Whether resources add entries on the node where they run."""
+    """Whether resources add entries on the node where they run, so that these entries move between
+    nodes."""
 
 
 class ComparisonSpec(NamedTuple):
@@ -60,12 +62,17 @@ class ComparisonSpec(NamedTuple):
     title: str
     topic: SymptomTopic | None
     nature: Nature
+    """The nature of the fields that are not in `fields`."""
     fields: Mapping[str, Field]
 
 
+# Declarations that many records use for their fields.
 STATE, VARYING = Field(nature=Nature.STATE), Field(nature=Nature.VARYING)
 MODE = Field("mode", read=lambda mode: None if mode is None else f"{mode:o}")
+"""For permission bits, which are compared and shown in octal."""
 AT_BOOT = Field("starts at boot", topic=SymptomTopic.NONE)
+"""For a flag that says whether a unit is enabled. It has no effect until a reboot, and so causes no
+symptom."""
 COMPARISON_SPECS: dict[type, ComparisonSpec] = {}
 
 

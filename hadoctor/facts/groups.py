@@ -53,17 +53,20 @@ class Group(NamedTuple):
 def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
     """Yields the groups in the order in which they are checked, and an Input with an error for each file
     that duplicates another. `platform` is the name of a cloud platform, `auto` or `none`."""
+    # Inputs are paired only within one example of a document. Ordinary files have the example "".
     by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
         if subject.whole:
             by_example.setdefault(subject.example, []).append(subject)
     paired = tuple(pair for related in by_example.values() for pair in pair_configurations(related))
-    pair_facts = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}
-    with_sbd = {id(conf): sbd for conf, cib in paired if conf and cib and (sbd := _sbd_in_use(cib))}
+    facts_by_cib = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}
+    sbd_by_conf = {
+        id(conf): sbd for conf, cib in paired if conf and cib and (sbd := _sbd_in_use(cib))
+    }
     for subject in subjects:
-        facts = pair_facts.get(id(subject), subject.facts)
-        if id(subject) in with_sbd:
-            facts = facts.with_({SbdInUse: with_sbd[id(subject)]})
+        facts = facts_by_cib.get(id(subject), subject.facts)
+        if id(subject) in sbd_by_conf:
+            facts = facts.with_({SbdInUse: sbd_by_conf[id(subject)]})
         agents = _agent_types(subject)
         if subject.language == PACEMAKER:
             facts = facts.with_(_platform_fact(platform, agents))
@@ -83,10 +86,10 @@ def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Itera
     for corosync, cib in paired:
         members = tuple(subject for subject in (cib, corosync) if subject is not None)
         missing = "corosync.conf" if corosync is None else "CIB"
-        known = pair_facts.get(id(cib), Unknown(f"no {missing} of this cluster"))
-        yield Group(PAIR, members[0].input.path, members, known)
+        pair_facts = facts_by_cib.get(id(cib), Unknown(f"no {missing} of this cluster"))
+        yield Group(PAIR, members[0].input.path, members, pair_facts)
         if cloud := _platform_fact(platform, _agent_types(members[0])):
-            facts = pair_facts.get(id(cib)) or _unpaired_facts(
+            facts = facts_by_cib.get(id(cib)) or _unpaired_facts(
                 members[0], f"no {missing} of this cluster"
             )
             yield Group(CLOUD, members[0].input.path, members, facts.with_(cloud))
@@ -114,6 +117,7 @@ def _sbd_in_use(cib: Subject) -> SbdInUse | None:
     timeout = fencing.watchdog_timeout(pacemaker)
     if timeout is None:
         return SbdInUse("") if fencing.is_sbd_running(pacemaker) else None
+    # A negative timeout is no fixed time: Pacemaker then derives it from the settings of sbd.
     return SbdInUse("" if (timeout.value or "").startswith("-") else timeout.name)
 
 
@@ -169,12 +173,12 @@ def _peer_groups(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
         return
     from hadoctor.facts.peers import Peers, group_peers
 
-    gathered = group_peers(nodes)
+    grouped = group_peers(nodes)
     by_file = {node.saved: node for node in nodes}
-    yield from (Input(file, "facts", why) for file, why in gathered.twice)
-    for file, why in gathered.left:
+    yield from (Input(file, "facts", why) for file, why in grouped.twice)
+    for file, why in grouped.left:
         yield Group(PEERS, file, (by_file[file],), Unknown(why))
-    for peers in gathered.clusters:
+    for peers in grouped.clusters:
         members = tuple(by_file[peer.file] for peer in (*peers.members, *peers.unconfigured))
         yield Group(PEERS, f"{len(members)} nodes", members, Facts({Peers: peers}))
 
@@ -190,9 +194,11 @@ class _PairCandidate(NamedTuple):
     subject: Subject
     folder: tuple[str, ...]
     name: str | None = None
+    """The name of its cluster."""
     hosts: frozenset[str] = frozenset()
     """The names of its nodes, in lower case and without a domain."""
     corosync: Corosync | None = None
+    """The parsed file, if it is a readable corosync.conf."""
     common: bool = False
     """Whether many clusters use this cluster name, so that an equal name proves nothing."""
 
@@ -278,6 +284,7 @@ def _folder_parts(subject: Subject) -> tuple[str, ...]:
 def _short_host_names(names: Iterable[str]) -> frozenset[str]:
     """Returns the short host names in lower case. IP addresses are left out: Pacemaker knows such a node by
     a name that the file does not show."""
+    # An IPv6 address contains a colon, and the first label of an IPv4 address is a number.
     short = (name.partition(".")[0].lower() for name in names if ":" not in name)
     return frozenset(name for name in short if name and not name.isdigit())
 
@@ -294,12 +301,14 @@ def _find_partner(
     if cib.subject.saved:
         return next(iter(confs), None)
     if same_file := [conf for conf in confs if conf.subject.input.path == cib.subject.input.path]:
-        # A guide may set up one cluster in several ways, or several clusters.
+        # Both come from one document, such as a guide. If all its corosync.conf files have the same hosts,
+        # they are variants of one cluster, and the last one counts. Otherwise the choice is ambiguous.
         return same_file[-1] if len({conf.hosts for conf in same_file}) == 1 else None
-    files = [conf for conf in confs if is_verbatim(conf.subject)]
-    # An example in a guide must not cause findings in a configuration file.
+    verbatim_confs = [conf for conf in confs if is_verbatim(conf.subject)]
+    # A CIB from a real configuration file is paired only with a real corosync.conf. Paired with an example
+    # from a guide, it would get findings about a cluster that does not exist.
     is_config_file = is_verbatim(cib.subject) and cib.subject.input.kind != "pcs"
-    return _best_match(cib, files, cibs) or (
+    return _best_match(cib, verbatim_confs, cibs) or (
         None if is_config_file else _best_match(cib, confs, cibs)
     )
 
@@ -312,6 +321,7 @@ def _best_match(
     from hadoctor.model.clusters import group_by_cluster
 
     def rank(conf: _PairCandidate) -> tuple[object, ...]:
+        # The criteria are returned in order of importance, and the highest tuple wins.
         agreement = (
             not cib.names_differ(conf),
             not cib.hosts_differ(conf),
@@ -334,9 +344,11 @@ def _may_be_same_cluster(cib: _PairCandidate, conf: _PairCandidate) -> bool:
 
     In one folder, or with text from a pipe, a single contradiction (cluster name or hosts) is a mistake for
     the rules to report. Elsewhere it indicates another cluster."""
+    # `beside` is None for text that does not come from a folder, as from a pipe.
     if conf.folder == cib.folder or cib.subject.beside is None:
         return not (cib.names_differ(conf) and cib.hosts_differ(conf))
     if cib.subject.apart:
+        # The CIB's own corosync.conf may be missing from the run, so another one must prove itself by name.
         return cib.same_name(conf) and not cib.hosts_differ(conf)
     return cib.same_name(conf) or not (cib.names_differ(conf) or cib.hosts_differ(conf))
 
@@ -346,6 +358,7 @@ def _is_closer_to_other_cib(
 ) -> bool:
     """Returns whether a corosync.conf in an unrelated folder is nearer to another Pacemaker
     configuration."""
+    # A corosync.conf with the same cluster name, or in a folder above the CIB, is related to it.
     if cib.same_name(conf) or (conf.folder and cib.folder[: len(conf.folder)] == conf.folder):
         return False
     return any(other.nearness(conf) > cib.nearness(conf) for other in cibs)

@@ -101,8 +101,8 @@ class Interfaces:
         }
 
     def own(self, literal: object) -> Local | None:
-        """Returns the host's address that equals `literal`, if any. Loopback addresses do not count, as
-        every host has them."""
+        """Returns the host's address that equals `literal`; None if the host does not have it. Loopback
+        addresses do not count, as every host has them."""
         if not isinstance(literal, Literal) or literal.loopback:
             return None
         return self._by_value.get(literal)
@@ -149,6 +149,8 @@ class Interfaces:
 
         `local` is the node that this host is. The claim is wrong if the host lacks an address of that node,
         or has an address of another node."""
+        # Either the address is missing here although `node` is this host, or it is here although `node` is
+        # another host.
         return isinstance(local, NodelistNode) and (self.own(literal) is None) == (node is local)
 
     def bound(self, corosync: Corosync) -> dict[int, Entry] | None:
@@ -163,6 +165,7 @@ class Interfaces:
             for link, keys in corosync.interfaces.items()
             if "bindnetaddr" in keys
         }
+        # If corosync ignores the nodelist, only bindnetaddr can give it an address.
         if not corosync.reads_nodelist and 0 in binds:
             return binds
         for node in corosync.nodes:
@@ -171,6 +174,7 @@ class Interfaces:
             if usable is None:
                 return None
             if entry and usable and self._by_value.get(_entry_address(entry)):
+                # This host is that node. Only links on which the node has no address still use bindnetaddr.
                 return {link: bind for link, bind in binds.items() if link not in node.addresses}
         return binds
 
@@ -201,6 +205,7 @@ def read_interfaces(source: Source) -> Interfaces | Unknown:
 
 def _parse_interface(item: dict[str, Any]) -> Interface:
     name = item["ifname"]
+    # The name is quoted in messages, so an unprintable or absurdly long one is replaced.
     if not (isinstance(name, str) and name.isprintable() and len(name) < 64):
         name = "?"
     flags, infos, altnames = item.get("flags"), item.get("addr_info"), item.get("altnames")
@@ -229,6 +234,7 @@ def _parse_mac(item: dict[str, Any]) -> str:
 
 def _parse_address(info: object, interface: str) -> Local | None:
     text = info.get("local") if isinstance(info, dict) else None
+    # 45 characters is the longest notation of an IPv6 address.
     if not isinstance(info, dict) or not isinstance(text, str) or len(text) > 45:
         return None
     literal = parse(text)
@@ -267,7 +273,9 @@ class Mapping(NamedTuple):
 
     literal: Literal
     address: Span
+    """The place of the address in the file."""
     name: Span
+    """The place of the name in the file."""
 
 
 class Hosts:
@@ -318,7 +326,8 @@ class Hosts:
         for family in families:
             matches = [mapping for mapping in mappings if mapping.literal.family == family]
             if families == (4,):
-                # When asked for IPv4 only, the library turns ::1 into 127.0.0.1.
+                # When asked for IPv4 only, the C library turns ::1 into 127.0.0.1, so a line with ::1
+                # counts too.
                 matches = [
                     mapping
                     for mapping in mappings
@@ -331,9 +340,11 @@ class Hosts:
 
 def _parse_strict_address(text: str) -> Literal | None:
     """Parses an IP address, but only in the notations that inet_pton(3) accepts."""
+    # 45 characters is the longest notation of an IPv6 address.
     if len(text) > 45:
         return None
     literal = parse(text) if "." in text or ":" in text else None
+    # `parse` also accepts old notations of IPv4, which differ from the canonical text.
     if not isinstance(literal, Literal) or (literal.family == 4 and str(literal) != text):
         return None
     return literal

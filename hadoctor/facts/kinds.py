@@ -121,6 +121,7 @@ class PacemakerFile(NamedTuple):
     """The key of its notation in `NOTATIONS`, such as `crm`, `cib` or `pcs`."""
     refusals: tuple[ConfigRefusal, ...]
     targets: Targets
+    """The releases that the text was read for."""
     accepted: bool
     """Whether the crm shell accepts the text for an empty CIB, or the schema accepts the CIB."""
     session: Span | None = None
@@ -171,12 +172,14 @@ class PacemakerFile(NamedTuple):
             (refusal.at.start, refusal.at.end) for refusal in self.refusals if refusal.refused
         ):
             starts.append(start)
+            # `ends` holds the furthest end so far. An empty place counts as one character.
             ends.append(max(end, start + 1, *ends[-1:]))
 
-        # Ends increase with starts, so the last range that starts before a place reaches furthest.
+        # Only the ranges that start before the end of the place can overlap it. One of them does if the
+        # furthest of their ends lies after the start of the place.
         def overlaps(at: Span) -> bool:
-            number = bisect_left(starts, max(at.end, at.start + 1))
-            return number > 0 and ends[number - 1] > at.start
+            earlier = bisect_left(starts, max(at.end, at.start + 1))
+            return earlier > 0 and ends[earlier - 1] > at.start
 
         return overlaps
 
@@ -192,6 +195,7 @@ class Fleet:
     def __init__(self, files: Iterable[Corosync], hosts: Sequence[str] = ()) -> None:
         self.files = tuple(files)
         self._hosts = hosts
+        """The host name of the node that each file comes from; empty unless all come from saved facts."""
 
     @cached_property
     def clusters(self) -> tuple[Cluster, ...]:

@@ -37,7 +37,8 @@ class Paths(NamedTuple):
     pairs: frozenset[frozenset[str]]
     """The pairs of nodes that cannot communicate. Each node is named by its `Peer.file`."""
     exact: bool = True
-    """False if they are inferred from the membership, where one bad path separates more pairs."""
+    """False if the pairs are only inferred from who is in which ring. One bad path can split a ring, which
+    also separates nodes whose own path works."""
     separated: frozenset[frozenset[str]] = frozenset()
     """The pairs that are in different rings as a result."""
 
@@ -49,6 +50,7 @@ class Peer:
         self.name = name
         """The host name; if another node has the same one, followed by the file."""
         self.file = file
+        """The file with the node's saved facts."""
         self.facts = facts
         self.corosync = corosync
 
@@ -68,8 +70,8 @@ class Peer:
 
     @cached_property
     def here(self) -> Here | None:
-        """Returns the search with which corosync finds its own entry on this node; None if too little is
-        known."""
+        """Returns the object that finds this host in a nodelist as corosync does; None if the host name is
+        unknown."""
         interfaces, identity, names = self.get(Interfaces), self.get(Identity), self.get(Names)
         if isinstance(identity, Unknown):
             return None
@@ -86,7 +88,8 @@ class Peer:
     @cached_property
     def node(self) -> NodelistNode | None:
         """Returns this node's entry in the nodelist: the only one with an address of the host, otherwise
-        the one that corosync uses. Addresses are unique among working hosts."""
+        the one that corosync uses. The address is tried first, because a cloned host may have another
+        node's host name, but working hosts never share an address."""
         interfaces = self.get(Interfaces)
         matches = [] if isinstance(interfaces, Unknown) else interfaces.nodes_here(self.corosync)
         return matches[0] if len(matches) == 1 else self.taken_for
@@ -204,11 +207,11 @@ def group_peers(subjects: Iterable[Subject]) -> GroupedPeers:
         peer = None
         if not isinstance(corosync, Unknown):
             peer = Peer(name, subject.saved, subject.facts, corosync)
-        identity = _node_key(subject, peer)
-        if identity in seen:
-            duplicates.append((subject.saved, f"the same node as in '{seen[identity]}'"))
+        key = _node_key(subject, peer)
+        if key in seen:
+            duplicates.append((subject.saved, f"the same node as in '{seen[key]}'"))
             continue
-        seen[identity] = subject.saved
+        seen[key] = subject.saved
         if peer is None:
             skipped.append(
                 (subject.saved, "unknown cluster: the node has no readable corosync.conf")

@@ -52,7 +52,7 @@ class SchedulerAnswer(NamedTuple):
     starts: bool = False
     """Whether nothing prevents the resource from starting."""
     limit: str = ""
-    """Why the search ended early."""
+    """Why the search for reasons ended early; empty if it was complete."""
 
 
 class Reasons(NamedTuple):
@@ -60,12 +60,13 @@ class Reasons(NamedTuple):
 
     answers: Mapping[Question, SchedulerAnswer] = {}
     unasked: str = ""
-    """Why other questions have no answer."""
+    """Why the questions that are not in `answers` were not put to the scheduler."""
     source: tuple[str, ...] = ()
     """The arguments with which `hadoctor why` examines the same cluster."""
 
     @staticmethod
     def derived(_: Facts) -> Reasons:
+        """Returns no answers. This is the default for inputs about which the scheduler was not asked."""
         return NOT_SEARCHED
 
     def of(self, question: Question) -> SchedulerAnswer:
@@ -108,14 +109,16 @@ class DownExplainer:
             yield from self._no_usable_node(resource)
 
     def _disabling_settings(self, resource: Resource, promoted: bool) -> Iterator[str]:
-        for name, bad in (
+        for name, disabling_values in (
+            # An unpromoted target-role is a reason only if the question is about promotion.
             ("target-role", ("stopped", *UNPROMOTED_ROLES * promoted)),
             ("is-managed", (False,)),
             ("maintenance", (True,)),
         ):
+            # A value that depends on a rule is not certain.
             setting = None if resource.meta_depends(name) else resource.meta(name)
             value = (setting.value or "") if setting else ""
-            if value.lower() in bad or values.boolean(value) in bad:
+            if value.lower() in disabling_values or values.boolean(value) in disabling_values:
                 yield f"'{resource.id}' has {name}={value}"
         for name in ("maintenance-mode", "stop-all-resources"):
             if values.boolean(self._property(name)):
@@ -234,6 +237,8 @@ class WaitFinder:
         lineage = resource.lineage if resource else ()
         for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
             met = any(self._runs(name, need.other_promoted) for name in need.any_of)
+            # A dependency with the relation `apart` keeps resources on different nodes, so nothing waits
+            # for it.
             if need.to_promote == promoted and need.relation != "apart" and not met:
                 for other in self._pacemaker.named(need.other):
                     yield from ((need, primitive) for primitive in [*other.primitives()] or [other])
@@ -241,5 +246,6 @@ class WaitFinder:
     def _runs(self, name: str, promoted: bool = False) -> bool:
         """Returns whether a resource, or any resource with this tag, is running, and promoted if `promoted`
         is set."""
+        # Each state is None if the resource is down, and otherwise whether it is promoted.
         states = (self._running.get(resource.id) for resource in self._pacemaker.named(name))
         return any(state is not None and (state or not promoted) for state in states)

@@ -155,6 +155,7 @@ def _dict_reader(reader: Reader) -> Reader:
 
 
 def _tuple_reader(*kinds: Any) -> Reader:
+    # `tuple[X, ...]` has one type for all elements; any other tuple has one for each position.
     repeated = len(kinds) == 2 and kinds[1] is Ellipsis
     readers = tuple(_reader_for(kind) for kind in kinds if kind is not Ellipsis)
 

@@ -41,6 +41,7 @@ class Input(NamedTuple):
 
     path: str
     kind: str
+    """The notation or the type of the file, such as `crm`, `pcs` or `uidgid.d`."""
     error: str = ""
 
 
@@ -53,6 +54,7 @@ class Assumption(NamedTuple):
     affects: Callable[[str, Finding], bool]
     """Returns whether a finding depends on the assumption, given its rule code and the finding."""
     refuted: bool = False
+    """Whether the file has shown the assumption to be wrong."""
     shown_by: Callable[[Sequence[Reported]], bool] | None = None
     """For an assumption that applies only sometimes: returns whether it does, given all findings of a
     configuration."""
@@ -83,7 +85,7 @@ class Subject(NamedTuple):
     source: Source | None = None
     """The text of the input itself, which fixes change."""
     read: bytes | None = None
-    """The bytes of the file, if the source was restored from them."""
+    """The original bytes of the file, if they were damaged and `source` is the restored text."""
     remarks: tuple[Remark, ...] = ()
     """The comments in the input that are addressed to hadoctor."""
     targets: Targets | None = None
@@ -147,13 +149,14 @@ def split_uncounted(
             continue
         parts = (subject, *subject.parts)
         remarks = tuple(remark for part in parts for remark in part.remarks)
-        kept = [part for part in parts if part.input.kind not in subject.uncounted]
-        others = [part for part in parts if part.input.kind in subject.uncounted]
-        if any(part.language == COROSYNC for part in kept):
-            # Without their own corosync.conf, they must not get that of another file.
-            others = [part._replace(example=subject.input.path) for part in others]
-        aside += _join_parts(others, remarks)
-        yield from _join_parts(kept, remarks)
+        counted = [part for part in parts if part.input.kind not in subject.uncounted]
+        uncounted = [part for part in parts if part.input.kind in subject.uncounted]
+        if any(part.language == COROSYNC for part in counted):
+            # The file's corosync.conf stays with the counted parts. The uncounted ones get an `example` of
+            # their own, so that they are not paired with the corosync.conf of another file.
+            uncounted = [part._replace(example=subject.input.path) for part in uncounted]
+        aside += _join_parts(uncounted, remarks)
+        yield from _join_parts(counted, remarks)
 
 
 def _join_parts(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:

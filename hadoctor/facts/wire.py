@@ -21,6 +21,8 @@ _KIND_BY_ENDING = {
     "did not answer": Missing.NO_ANSWER,
 }
 _BUSY_WORDS = ("TRY_AGAIN", "error 6", "timed out")
+"""Words in the errors of corosync's tools that mean that the daemon is too busy to answer. Error 6 is
+CS_ERR_TRY_AGAIN."""
 
 
 def dump_unknown(unknown: Unknown) -> dict[str, str]:
@@ -40,7 +42,8 @@ def load_unknown(data: Any) -> Unknown | None:
 
 
 def _infer_kind(why: str) -> Missing:
-    """Infers the kind from the text. Early files of format 1 store no kind, but their texts are fixed."""
+    """Infers the kind from the text. The first saved facts of format 1 have no `kind`, but their texts are
+    known and never change."""
     for ending, kind in _KIND_BY_ENDING.items():
         if why.endswith(ending):
             return kind
@@ -69,6 +72,8 @@ def encode(message: Any) -> bytes:
 
 
 def is_within_limits(line: bytes) -> bool:
+    """Returns whether a line is small enough to parse. Commas and opening brackets give an upper estimate
+    of the number of values."""
     return len(line) <= LINE_MAX and sum(map(line.count, (b",", b"[", b"{"))) <= VALUES_MAX
 
 

@@ -42,10 +42,13 @@ class Wording(NamedTuple):
     def needs(self) -> list[list[str]]:
         """Returns lists of alternative texts. Every matching line contains one text from each list. The
         texts are in lower case and without digits."""
+        # Matches a group that is not optional and has only words as alternatives, such as `(?:up|down)`.
         alternatives = r"(?<!\\)\((?:\?:|\?P<\w+>)([A-Za-z |-]+)\)(?![?*{])"
         required = [[text] for text in _literal_texts(self.pattern)]
         for group in re.finditer(alternatives, self.pattern):
             before = re.sub(_ESCAPE_OR_CLASS, "", self.pattern[: group.start()])
+            # A group inside another group may not be required. It is outermost if all parentheses before it
+            # are closed.
             required += (
                 [group[1].lower().split("|")] if before.count("(") == before.count(")") else []
             )
@@ -57,35 +60,56 @@ class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
 
     `event` is the entry's `kind:`. The other fields are named after its keys, which the header of
-    `messages.txt` explains."""
+    `messages.txt` explains in full."""
 
     event: str
     name: str
     """The name of the symptom; by default the same as `event`."""
     wordings: list[Wording]
     quotes: bool = False
+    """Whether the message quotes another program, so that later entries do not apply to the line."""
     context: int = 0
+    """How many lines before the message are read to find what corosync logged last."""
     meaning: str = ""
+    """What the message says about the cluster. Only kinds with a meaning are counted as symptoms."""
     look: str = ""
+    """Where to look for the cause."""
     least: int = 1
+    """The lowest count that matters in the log of a node."""
     apart: str = ""
+    """The names of the values by which events are counted separately."""
     best: str = ""
+    """A regular expression: the last line that matches it is the most informative."""
     stopped: bool = False
+    """Whether the message counts only while corosync does not run."""
     echoed: bool = False
+    """Whether several daemons log it, so that lines close in time count as one."""
     says: str = ""
+    """A template for the sentence that says what is wrong."""
     do: str = ""
+    """A template for the next step."""
     causes: str = ""
+    """The names of the conditions for which the message gives the reason."""
     shows: str = ""
+    """The names of the conditions that it only reports."""
     enough: int = 1
+    """The lowest count that matters in pasted lines."""
     until: str = ""
+    """The kinds that cancel the message if one of them comes later."""
     then: str = ""
+    """A kind that must follow within a minute for the message to count."""
     undone: str = ""
+    """A kind that cancels the lines with the same values, if it comes before the kind in `then`."""
     unless: str = ""
+    """The kinds that make the message harmless if one of them is logged within a minute of it."""
     warns: bool = False
+    """Whether it counts even if an agent logs it only as a warning."""
     owned: bool = False
+    """Whether a specific rule of the family RUN009 reports it, instead of the general rule RUN300."""
 
     @property
     def pattern(self) -> str:
+        # The groups lose their names, as a name may occur only once in an expression.
         return "|".join(re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings)
 
     def values(self, line: str) -> dict[str, str] | None:
@@ -158,7 +182,8 @@ def search_keys(*, history: bool) -> list[SearchKey]:
 
 @cache
 def vocabulary() -> set[str]:
-    """Returns the words by which messages are recognised."""
+    """Returns the words by which messages are recognised. When facts are saved, these words are not masked,
+    even if a password happens to equal one of them."""
     patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in message_kinds().values()))
     lines = " ".join(
         line
@@ -185,21 +210,25 @@ def _parse_entry(block: str) -> MessageKind:
     wordings: list[Wording] = []
     for key, value in re.findall(r"(?m)^(\w+): (.*)", block):
         if key == "match":
+            # The clue is the longest literal text of the pattern.
             wordings.append(Wording(value, max(_literal_texts(value), key=len), []))
         elif key in ("line", "made"):
             line, _, values = value.partition("  => ")
             wordings[-1].samples.append((line, values))
         else:
+            # The value gets the type of the field's default: `yes` becomes True, and `3` a number.
             fields[key] = type(MessageKind._field_defaults.get(key, ""))(value)
     return MessageKind(event, wordings=wordings, **fields)
 
 
 def _literal_texts(pattern: str) -> list[str]:
     """Returns the literal texts of a regular expression that are outside of groups, in lower case."""
-    plain, groups = re.sub(_ESCAPE_OR_CLASS, ".", pattern), 1
-    while groups:
-        plain, groups = re.subn(r"\([^()]*\)", ".", plain)
-    return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", plain.lower())
+    # Escapes, character classes and groups (innermost first) each become a dot.
+    flattened, replaced = re.sub(_ESCAPE_OR_CLASS, ".", pattern), 1
+    while replaced:
+        flattened, replaced = re.subn(r"\([^()]*\)", ".", flattened)
+    # Split at everything that is not literal: an optional or repeated character, a dot, `+` or an anchor.
+    return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", flattened.lower())
 
 
 # Explanations: what a message of a daemon or an agent means, and what to do about it.
@@ -226,17 +255,20 @@ class MessageExplanation(NamedTuple):
     then in `shows`."""
     shows: Condition
     owned: bool = False
-    """Whether a rule of RUN009 reports this kind."""
+    """Whether a specific rule of the family RUN009 reports this kind, instead of the general rule
+    RUN300."""
 
 
 def explain_message(message: str, resource: str = "", node: str = "") -> MessageExplanation | None:
     """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
     message names a cause."""
     message = message[:LINE_MAX]
-    # An agent that cannot decrypt something says nothing about corosync's key.
+    # `messages.txt` describes the daemons, so it is not applied to the message of an agent. Otherwise an
+    # agent that cannot decrypt something would be taken for a problem with corosync's key.
     daemon_kinds = () if resource else message_kinds().values()
     logged = ((kind, kind.values(message)) for kind in daemon_kinds if kind.causes)
     for kind, values in (*match_cause(message), *logged):
+        # A kind with `then` counts only if a second message follows, which a single line cannot show.
         if values is not None and kind.causes and not kind.then:
             return explain_kind(
                 kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
@@ -287,6 +319,7 @@ def _fill_template(
         return part[1] if all(values.get(name) for name, _ in _PLACEHOLDER.findall(part[1])) else ""
 
     def field(match: re.Match[str]) -> str:
+        # A placeholder is `{name}` or `{name:format}`. A missing value is shown as its name in capitals.
         value = values.get(match[1])
         if match[1] == NODE_PLACEHOLDER:
             return value or "this node"
@@ -303,6 +336,7 @@ def _fill_template(
 
 def _format_token(ms: str) -> str:
     """Formats a token timeout, and says if it is the default for some number of nodes."""
+    # corosync adds the coefficient for each node beyond the second. Up to 32 nodes are considered.
     extra_nodes, remainder = divmod(int(ms) - DEFAULT_TOKEN, DEFAULT_TOKEN_COEFFICIENT)
     is_default = not remainder and 0 <= extra_nodes <= 30
     return f"{ms} ms" + (f", the default for {extra_nodes + 2} nodes" if is_default else "")
@@ -325,3 +359,4 @@ _FORMATTERS: dict[str, Callable[[str], str]] = {
     "token": _format_token,
     "links": partial(_format_numbers, "link", "links"),
 }
+"""The formats of placeholders. `s` shows milliseconds as seconds, and `twice` also doubles them."""

@@ -49,6 +49,7 @@ CONTEXT_LINES = 2
 """How many of corosync's lines are kept from before an event. The last one alone is often only a
 consequence, such as "Can't initialize TOTEM layer"."""
 STARTS_AND_EXITS = ("corosync", "stopped", "exited")
+"""The kinds of events for a start, a normal stop and a failure of corosync."""
 _DIGITS = b"0123456789"
 _COROSYNC_MESSAGE = re.compile(r"\[[A-Z]+ *\] (.*)")
 
@@ -66,7 +67,7 @@ class Event(NamedTuple):
     values: Mapping[str, str] = {}
     """The named parts of the message."""
     before: tuple[str, ...] = ()
-    """What corosync logged last, if the kind has a `context`."""
+    """The lines that corosync logged just before this one, if the kind has a `context` in the catalogue."""
     number: int = 0
     """The line number in the file; 0 if it is not known."""
     program: str = ""
@@ -87,14 +88,15 @@ def read_events(
         before = tuple(last_lines)
         if corosync_line := _COROSYNC_MESSAGE.search(line):
             last_lines.append(corosync_line[1].strip())
-        for kind, safe, matched in _match_kinds(line, history):
+        for kind, masked_line, matched in _match_kinds(line, history):
             values = dict(matched)
-            # The scheduler repeats old failures whenever it runs.
+            # The scheduler logs old failures again whenever it runs. Such a line states when the failure
+            # happened, and that time is used, so that the failure does not look new.
             wall = wall_time(values.pop("at")) if "at" in values and not history else None
             yield Event(
                 kind.event,
                 wall - zone if wall and when - (wall - zone) > SAME_EVENT_SECONDS else when,
-                safe.strip()[:MAX_KEPT_LENGTH],
+                masked_line.strip()[:MAX_KEPT_LENGTH],
                 origin,
                 {key: value[:MAX_KEPT_LENGTH] for key, value in values.items()},
                 tuple(map(quotable, before)) if kind.context else (),
@@ -113,15 +115,16 @@ def _match_kinds(line: str, history: bool) -> list[tuple[MessageKind, str, Mappi
     The cache helps because, in the journal and in syslog, a repeated message is the same `line` each
     time."""
     matches: list[tuple[MessageKind, str, Mapping[str, str]]] = []
-    safe = ""
+    masked_line = ""
     for kind in _candidate_kinds(line.encode("utf-8", "replace").translate(None, _DIGITS), history):
-        # Masking takes longer than matching twice, and most lines with a clue do not match.
+        # The values must come from the masked line. Masking is slow, and most lines with a clue do not
+        # match, so a line is matched first, and matched again only if masking has changed it.
         if (values := kind.values(line)) is not None and (
-            safe := safe or _mask_secrets(line)
+            masked_line := masked_line or _mask_secrets(line)
         ) != line:
-            values = kind.values(safe)
+            values = kind.values(masked_line)
         if values is not None:
-            matches.append((kind, safe, values))
+            matches.append((kind, masked_line, values))
             if kind.quotes:
                 break
     return matches
@@ -131,6 +134,7 @@ def _match_kinds(line: str, history: bool) -> list[tuple[MessageKind, str, Mappi
 def _candidate_kinds(line: bytes, history: bool) -> list[MessageKind]:
     """Returns the kinds whose clues occur in a line without its digits. Cached, as logs are repetitive."""
     keys = matching_keys(search_keys(history=history), line.decode().lower())
+    # `key[2]` is the name of the kind: see `SearchKey`.
     return [message_kinds(history=history)[name] for name in dict.fromkeys(key[2] for key in keys)]
 
 
@@ -159,6 +163,8 @@ _RESOURCE = (
     r"|\boperation for ([\w.-]{1,200})(?::\d+)? on "
     r"|\b(?:start|stop|monitor|probe|promote|demote) of ([\w.-]{1,200})(?::\d+)? on "
 )
+"""Matches the name of a resource in the log line of its agent, of the executor or of the controller. Each
+alternative has one group."""
 
 
 class Complaint(NamedTuple):
@@ -169,6 +175,7 @@ class Complaint(NamedTuple):
     """The latest of these lines."""
     values: Mapping[str, str] = {}
     times: int = 1
+    """How often the message was logged."""
     first: float = 0.0
     last: float = 0.0
     """Seconds since the epoch, as if the log were in UTC; 0 if it has no times."""
@@ -185,24 +192,25 @@ def find_complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple
         if event.kind != UNKNOWN_ERROR or event.line not in understood
     ]
     timeline = sorted((*events, *timeline), key=lambda event: event.time)
-    latest = {event.kind: number for number, event in enumerate(timeline)}
+    last_position = {event.kind: number for number, event in enumerate(timeline)}
     times: dict[str, list[float]] = {}
     for event in timeline:
         times.setdefault(event.kind, []).append(event.time)
-    undone = set(_cancelled_positions(timeline, catalogue))
+    cancelled = set(_cancelled_positions(timeline, catalogue))
     groups: dict[tuple[str, str], list[Event]] = {}
     for number, event in enumerate(timeline):
         kind = catalogue[event.kind]
-        resolved = any(latest.get(name, -1) > number for name in kind.until.split())
+        resolved = any(last_position.get(name, -1) > number for name in kind.until.split())
         expected = any(
             _was_logged(times, name, event.time - RELATED_SECONDS, event)
             for name in kind.unless.split()
         )
         unconfirmed = kind.then and not _was_logged(times, kind.then, event.time, event)
-        if kind.says and not (resolved or expected or unconfirmed or number in undone):
+        if kind.says and not (resolved or expected or unconfirmed or number in cancelled):
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
-    # Of the lines that repeat what an agent said, only some name its resource.
+    # Several lines repeat what an agent said, but only some of them name its resource. If a kind has a
+    # group with a resource, its group without one is a duplicate, and is dropped.
     named = {name for name, subject in groups if subject}
     groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
     summaries = (_summarize_events(catalogue[name], group) for (name, _), group in groups.items())
@@ -228,7 +236,7 @@ def _cancelled_positions(
 
 
 def _cause_events(records: Iterable[Record]) -> Iterator[Event]:
-    # Logs repeat themselves.
+    # Logs are repetitive, so each distinct line is parsed only once.
     read = cache(_cause_event)
     for record in records:
         if event := read(record.line):
@@ -240,12 +248,12 @@ def _cause_event(line: str) -> Event | None:
     for unmasked, _ in match_cause(line):
         if re.search(_NO_ERROR, line) and not unmasked.warns:
             break
-        safe = quotable(line, len(line)).strip()
-        for kind, values in match_cause(safe):
-            if named := re.search(_RESOURCE, safe):
+        masked_line = quotable(line, len(line)).strip()
+        for kind, values in match_cause(masked_line):
+            if named := re.search(_RESOURCE, masked_line):
                 values.setdefault("resource", named[named.lastindex or 0])
             short = {key: quotable(value) for key, value in values.items()}
-            return Event(kind.event, 0, quotable(safe), "", short)
+            return Event(kind.event, 0, quotable(masked_line), "", short)
     return None
 
 
@@ -263,10 +271,13 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
     shown = group[0] if kind.event == UNKNOWN_ERROR else group[-1]
     values = dict(shown.values)
     if kind.then:
+        # Such a kind lists the values of all lines from its last minute, at most eight for each name.
         together = [event for event in group if shown.time - event.time <= RELATED_SECONDS]
         for key in values:
             values[key] = " ".join(sorted({event.values[key] for event in together})[:8])
-    # Several daemons and logs have the same event.
+    # Several daemons and logs have the same event, so lines from the same second count once. A line without
+    # a time gets a unique negative number instead. Events with different `apart` values are counted
+    # separately, and the highest count is used.
     moments = {
         (int(event.time) or -number, *map(event.values.get, kind.apart.split()))
         for number, event in enumerate(group)
@@ -379,13 +390,15 @@ def unit_failure_lines(
     starts = (n for n in range(end) if messages[n][0] and _UNIT_STARTS.match(messages[n][1]))
     begin = max(starts, default=-1) + 1
     run = list(zip(records, messages, strict=True))[begin : end + 1]
-    recent = 0 if starting else records[end].time - FINAL_SECONDS
+    earliest = 0 if starting else records[end].time - FINAL_SECONDS
     service_lines = [
         text
         for record, (by_systemd, text) in run
-        if text and not by_systemd and record.time >= recent
+        if text and not by_systemd and record.time >= earliest
     ]
     systemd_lines = [text for _, (by_systemd, text) in run if by_systemd]
+    # In order of preference: the service's errors, its last two lines, what systemd logged before its final
+    # "Failed" line, or that line alone.
     chosen = (
         error_lines(service_lines)[:MAX_QUOTED_LINES]
         or service_lines[-MAX_QUOTED_LINES + 1 :]

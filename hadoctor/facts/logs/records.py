@@ -18,8 +18,10 @@ if TYPE_CHECKING:
     its `needs`, the name of its kind, and the kind's number of context lines."""
 
 LINE_MAX = 2000
+"""The number of characters after which a log line is cut off."""
 _JOURNAL_FIELDS = ("SYSLOG_IDENTIFIER", "_PID", "_HOSTNAME")
 _ANY_STAMP = re.compile(r"\d\S+|\w+ +\d+ \S+")
+"""Matches text that is placed like a timestamp, for formats that `parse_stamp` does not know."""
 _SYSLOG_HEADER = re.compile(r" ([\w.-]+) ([^\s\[:]+)(?:\[(\d+)\])?: ")
 _DAEMON_LOG_HEADER = re.compile(
     # corosync.log and Pacemaker 1.1. Some releases of corosync leave out the blank before the level.
@@ -76,6 +78,7 @@ def parse_record(line: str, when: float, number: int) -> Record:
         return Record(when, text, program, head[3] or "", number, head[1])
     head = _DAEMON_LOG_HEADER.match(line, start)
     if head:
+        # The second alternative of the expression has the same groups, with a 2 after their names.
         program, pid, host = (head[n] or head[f"{n}2"] or "" for n in ("program", "pid", "host"))
         return Record(when, line, program, pid, number, host)
     return Record(when, line, number=number)
@@ -119,6 +122,7 @@ def find_clue_lines(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]
 
 def matching_keys(keys: Sequence[SearchKey], line: str) -> list[SearchKey]:
     """Returns the search keys that a line matches. `line` must be in lower case and without digits."""
+    # `key[0]` is the clue, and `key[1]` the lists of alternative texts: see `SearchKey`.
     candidates = [key for key in keys if key[0] in line]
     return [
         key for key in candidates if all(any(map(line.__contains__, texts)) for texts in key[1])
@@ -149,6 +153,8 @@ _STAMP = re.compile(
     rf"{_CLOCK}(?:[.,](\d{{1,9}}))?"
     r"(?:(Z| ?[+-][01]\d(?::?[0-5]\d)?)(?=\s)|(?(3) ([A-Z]{3,5})(?= ))|\b)"
 )
+"""Matches a timestamp: a month name and a day, or a numeric date with an optional weekday; then the time
+with an optional fraction; then an optional offset. The name of a zone is accepted only after a weekday."""
 _UNIX = re.compile(r"([12]\d{9}\.\d{6}) ")
 _ZONE_HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
 _ZONE_HOURS.update(
@@ -169,14 +175,17 @@ class Stamp(NamedTuple):
     second: float
     """The seconds since midnight."""
     zone: int | None
+    """The time zone in seconds east of UTC; None if it is left out."""
     end: int
     """The position in the line at which the timestamp ends."""
 
     def wall(self, latest: float) -> float:
         """Returns the time in seconds since the epoch, read as if it were UTC; 0 if there is no such date.
         Without a year, it uses the last year in which the time is not after `latest`."""
+        # The limit of 2**36 seconds (beyond the year 4000) keeps a nonsensical time from making gmtime
+        # fail.
         last = self.year or time.gmtime(min(max(latest, 0), 2**36)).tm_year
-        # Only some years have a 29 February.
+        # Without a year, go back up to four years, as only leap years have a 29 February.
         for year in range(last, last - (1 if self.year else 5), -1):
             midnight = _midnight(year, self.month, self.day)
             if midnight and (self.year or midnight + self.second <= latest):
@@ -190,15 +199,16 @@ def parse_stamp(line: str) -> Stamp | None:
     match = _STAMP.match(line)
     if not match:
         match = _UNIX.match(line)
-        # A Unix time is stored as the seconds of one very long day.
+        # A Unix time is stored as the seconds since midnight of 2 January 1970. The day before cannot be
+        # used: its midnight is 0, which `Stamp.wall` takes for an invalid date.
         return Stamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
     name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = match.groups()
     seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
-    number = int(month) if month else _month_number(name)
-    if not number or seconds > DAY:
+    month_number = int(month) if month else _month_number(name)
+    if not month_number or seconds > DAY:
         return None
     east = _parse_zone(offset or zone or "")
-    return Stamp(int(year or 0), number, int(day or date), seconds, east, match.end())
+    return Stamp(int(year or 0), month_number, int(day or date), seconds, east, match.end())
 
 
 def line_time(line: str, now: float, zone: int | None) -> float:
@@ -207,6 +217,7 @@ def line_time(line: str, now: float, zone: int | None) -> float:
     Syslog leaves out the year and the zone. The year is then the latest one that is possible at `now`.
     `zone` is in seconds east of UTC, or None for the zone of this host."""
     timestamp = parse_stamp(line)
+    # The log's clock may be ahead of `now`, so a day is added. Without a year, a plausible `now` is needed.
     wall = (
         timestamp.wall(now + DAY + (zone or 0))
         if timestamp and (timestamp.year or 0 < now < 2**36)
@@ -215,6 +226,8 @@ def line_time(line: str, now: float, zone: int | None) -> float:
     if not timestamp or not wall:
         return 0
     zone = zone if timestamp.zone is None else timestamp.zone
+    # Without a zone, mktime reads the time as local (-1: it works out daylight saving), but drops the
+    # fraction.
     return time.mktime((*time.gmtime(wall)[:8], -1)) + wall % 1 if zone is None else wall - zone
 
 
@@ -234,6 +247,7 @@ def stated_zone(timedatectl: str, log: str) -> int | None:
     ISO timestamp in the log."""
     matches = re.findall(r"Time zone: \S{1,60} \(\S{1,8} ([+-][01]\d)([0-5]\d)\)", timedatectl)
     matches = matches or _ISO.findall(log[-20_000:])
+    # In both expressions, the last two groups are the hours and the minutes of the offset.
     return _offset_seconds(*matches[-1][-2:]) if matches else None
 
 
@@ -242,6 +256,8 @@ def infer_zone(wall: float | None, *moments: float | None) -> int:
     moments; 0 if none fits."""
     for ahead in (wall - moment for moment in moments if moment and wall):
         zone = round(ahead / QUARTER_HOUR) * QUARTER_HOUR
+        # Zones are multiples of a quarter hour, up to 14 hours from UTC. The clock may be off by five
+        # minutes.
         if abs(zone) <= 14 * 3600 and abs(ahead - zone) < 300:
             return zone
     return 0
@@ -257,6 +273,7 @@ def _epoch_seconds(
 
 
 def _offset_seconds(hours: str, minutes: str) -> int:
+    # `hours[0]` is the sign, which also applies to the minutes.
     return int(hours) * 3600 + int(hours[0] + minutes) * 60
 
 

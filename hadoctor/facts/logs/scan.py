@@ -41,6 +41,8 @@ FOUND, FIRST, LAST, SKIPPED = " ", "[", "]", "~"
 """The marks of kept lines: a line with a clue, the first and the last line of a stretch, and either end of
 a part that was dropped."""
 _MAX_SILENCES = 100
+"""The maximum number of silences for each host in a block. It also limits the numbers of hosts and of
+starts."""
 _NEARBY_LINES = 60
 """Silences are only searched for within this many lines of a rare message, a boot or a start of
 corosync."""
@@ -51,6 +53,7 @@ kept."""
 _RARE_BLOCKS = 5
 """A shape is rare until it has occurred in more than this many blocks of a log."""
 _MAX_SHAPE_BYTES = 24 * 1024 * 1024
+"""The memory for known shapes. When it is used up, all shapes are forgotten and learnt again."""
 _MAX_RAW_BLOCKS = 96
 """The maximum number of blocks whose raw data is kept. Their processing is put off, as most of them are
 dropped if a log is full of clues."""
@@ -110,18 +113,24 @@ class Scanner:
 
     def __init__(self, keys: Sequence[SearchKey], period: Sequence[float], now: float) -> None:
         self._keys, self._period, self._now = keys, period, now
+        # A `SearchKey` is (clue, alternative texts, name of the kind, number of context lines).
         self._clues = {key[0]: 0 for key in keys}
         self._known: set[bytes] = set()
+        """All shapes that have been searched for clues."""
         self._wanted: dict[bytes, list[SearchKey]] = {}
+        """The shapes that may be known messages, each with the search keys that it matches."""
         self._size = self._weight = 0
+        """`_size` is the memory of the known shapes in bytes, and `_weight` the total weight of the kept
+        blocks."""
         self._logs: list[_Log] = []
         self._waiting: deque[tuple[_Log, _Block]] = deque()
+        """The blocks with clues that still have their raw data, oldest first."""
 
     def add(self, origin: str, content: Iterable[bytes], written: float = 0.0) -> None:
         """Scans one log. If `content` raises an error, the lines before the error are kept."""
         log, number = _Log(origin, written), 1
         self._logs.append(log)
-        seen: Counter[bytes] = Counter()
+        blocks_by_shape: Counter[bytes] = Counter()
         previous_rare = None
         for data in map(_journal_json_to_text, _split_blocks(content)):
             if len(data) > BLOCK_SIZE // 8 and self._is_outside_period(data):
@@ -133,11 +142,11 @@ class Scanner:
                 self._learn_shapes(distinct, shapes, data)
             wanted = set(filter(self._wanted.__contains__, distinct))
             hits = self._find_hits(shapes, wanted) if wanted else []
-            if len(seen) > MAX_KEPT_LINES:
-                seen.clear()
-            seen.update(wanted)
-            rare = any(seen[shape] <= _RARE_BLOCKS for shape in wanted)
-            # An incident may go on in the next block.
+            if len(blocks_by_shape) > MAX_KEPT_LINES:
+                blocks_by_shape.clear()
+            blocks_by_shape.update(wanted)
+            rare = any(blocks_by_shape[shape] <= _RARE_BLOCKS for shape in wanted)
+            # A block after a rare one counts as rare too, because the incident may continue in it.
             block = _Block(
                 data, number, number + len(shapes) - 1, hits, rare=rare or previous_rare is True
             )
@@ -167,6 +176,7 @@ class Scanner:
         if not since and not until:
             return False
         times = [line_time(line, until or self._now, 0) for _, line in _end_lines(data, 0, 0)]
+        # If the last line is older than the first, the ends say nothing about the lines between them.
         return (
             bool(times) and times == sorted(times) and (times[-1] < since or 0 < until < times[0])
         )
@@ -177,12 +187,14 @@ class Scanner:
             self._known, self._wanted, self._size = set(), {}, 0
         new = list(distinct - self._known)
         self._known.update(new)
+        # 100 bytes are an estimate of what Python needs for each entry, in addition to its text.
         self._size += sum(map(len, new)) + 100 * len(new)
         example = dict(zip(shapes, data.split(b"\n")))  # noqa: B905 - Python 3.6
         lines = [
             example[shape].translate(_LOWER, _DIGITS).decode("utf-8", "replace") for shape in new
         ]
-        # The catalogue sees "sudo: " where the log has "sudo[12]: ".
+        # Clues are written for parsed records, which have "sudo: " where the log has "sudo[12]: " (here
+        # without its digits). So the start of the line is appended once more in that form.
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
         for index in find_clue_lines(self._clues, lines):
             keys = matching_keys(self._keys, lines[index])
@@ -192,6 +204,8 @@ class Scanner:
     def _find_hits(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
         """Returns the indexes of the lines with a wanted shape, and of their context lines."""
         hits = list(compress(count(), map(wanted.__contains__, shapes)))
+        # `[0][2]` is the kind of a shape's first search key, and `key[3]` below its number of context
+        # lines.
         if len(hits) > _FLOOD_LINES and len({self._wanted[shape][0][2] for shape in wanted}) == 1:
             hits = hits[:5] + hits[-5:]
         context = {shape: key[3] for shape in wanted for key in self._wanted[shape] if key[3]}
@@ -217,6 +231,8 @@ class Scanner:
             log, block = self._waiting.popleft()
             if block.data and log in self._logs:
                 self._reduce_block(block)
+                # The weight was an estimate from the raw data. It is now corrected to the size of the kept
+                # text.
                 extra = (
                     max(block.text.count("\n"), len(block.text) // _TYPICAL_LINE_LENGTH)
                     - block.weight
@@ -231,6 +247,7 @@ class Scanner:
     def _drop_oldest(self, log: _Log) -> None:
         """Drops the oldest block with clues, and keeps only its ends. Blocks with rare lines get up to half
         of the space."""
+        # Take a rare block (key True) only if the rare ones weigh more than the others.
         block = log.held[log.weights[True] > log.weights[False]].popleft()
         self._add_weight(log, block, -block.weight)
         if block.data:
@@ -239,6 +256,7 @@ class Scanner:
                 for number, line in _end_lines(block.data, block.number, block.last)
             ]
         else:
+            # The block is already reduced, so its ends are the lines marked as the start or end of a stretch.
             marks = re.findall(r"(?m)^(\d+)[][](.*)", block.text)
             ends = [(int(number), head) for number, head in marks[:1] + marks[-1:]]
         block.text = "".join(f"{number}{SKIPPED}{head}\n" for number, head in ends)
@@ -252,6 +270,8 @@ class Scanner:
         hits = list(
             _timestamped_lines((block.number + at, _line_with_time(lines, at)) for at in block.hits)
         )
+        # Silences are searched for around the starts and, in a rare block, around its first and last 200
+        # hits. If the first block of a log is rare, all of it is searched.
         watched = block.starts + (block.hits[:200] + block.hits[-200:]) * block.rare
         if block.rare and block.number == 1:
             watched = list(range(len(lines)))
@@ -259,9 +279,13 @@ class Scanner:
             list(_timestamped_lines(_thin_out(lines[begin:end], block.number + begin)))
             for begin, end in _ranges_around(sorted(watched))
         ]
-        others = (*_end_lines(block.data, block.number, block.last), *hits[:: 1 + len(hits) // 20])
+        # The ends of the block and up to 20 evenly spaced hits show which period the block covers.
+        single_lines = (
+            *_end_lines(block.data, block.number, block.last),
+            *hits[:: 1 + len(hits) // 20],
+        )
         starts = [block.number + at for at in block.starts]
-        marks = _stretch_marks([*runs, *([line] for line in others)], starts, self._now)
+        marks = _stretch_marks([*runs, *([line] for line in single_lines)], starts, self._now)
         kept = sorted((*marks, *((n, FOUND, line) for n, line in hits)), key=lambda entry: entry[0])
         block.text = "".join(f"{number}{mark}{line}\n" for number, mark, line in kept)
         block.data, block.hits = b"", []
@@ -304,6 +328,7 @@ def _journal_json_to_text(data: bytes) -> bytes:
     lines = data.decode("utf-8", "replace").split("\n")
     for at, line in enumerate(lines):
         for entry in read_json_log(line):
+            # `entry.line` begins with the program and ": ".
             message = entry.line[len(entry.program) + 2 :] if entry.program else entry.line
             head = f"{entry.host or '-'} {entry.program or '-'}" + (
                 f"[{entry.pid}]" if entry.pid else ""
@@ -316,6 +341,7 @@ def _timestamped_lines(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int
     """Yields the lines that have a timestamp, with their numbers. Anything before the timestamp is
     removed."""
     for number, data in lines:
+        # NUL bytes mark where a reset lost data, so another line may follow them.
         for part in data.split(b"\0", 8):
             line = part[:LINE_MAX].decode("utf-8", "replace").rstrip("\r")
             if not parse_stamp(line):
@@ -328,6 +354,7 @@ def _timestamped_lines(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int
 def _thin_out(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]:
     """Yields the lines with their numbers, starting at `number`. Of consecutive lines from the same second
     and host, only the first and the last are kept."""
+    # With the empty first element, `heads[at + 1]` belongs to `lines[at]`, between those of its neighbours.
     heads = [b"", *(_FRACTION.sub(b"", line[:_HEAD_BYTES], 1) for line in lines), b""]
     for at, line in enumerate(lines):
         if not heads[at] == heads[at + 1] == heads[at + 2]:
@@ -346,7 +373,8 @@ def _line_with_time(lines: Sequence[bytes], at: int) -> bytes:
 def _split_torn_line(line: str) -> list[str]:
     """Splits a line that was cut off by a reset from the first line of the next boot, which follows it
     without a line break."""
-    # The next line begins like this one: with the same month, or the same year.
+    # The next line begins like this one: with the same month, or the same year. The search starts after
+    # this line's own timestamp.
     at = line.find(line[:4], 20)
     if at > 0 and line[at - 1].isalnum() and parse_stamp(line[at:]):
         host = parse_record(line[at:], 0, 0).host
@@ -406,6 +434,7 @@ def _stretch_marks(
             at for at in range(1, len(entries)) if run_of[entries[at]] == run_of[entries[at - 1]]
         )
         lengths = ((abs(times[at] - times[at - 1]), at) for at in pairs)
+        # If there are too many silences, those shortly before a start are kept first, then the longest.
         silences = sorted(
             (entries[at][0] in near, length, at)
             for length, at in lengths

@@ -71,6 +71,7 @@ class Change(NamedTuple):
     """One change to a node."""
 
     sort: NodeChangeKind
+    """What sort of thing was changed."""
     time: float
     text: str
     """A description as a clause, such as '/etc/hosts was edited'."""
@@ -113,7 +114,7 @@ class Onset(NamedTuple):
     text: str
     """A description as a clause, such as 'n2 went missing'."""
     worked: float = 0.0
-    """When the affected part last started working; 0 if that is not known."""
+    """When the affected part last started working, in seconds since the epoch; 0 if that is not known."""
 
 
 FORGOTTEN_AFTER = 24 * 3600.0
@@ -124,6 +125,7 @@ class Origin(NamedTuple):
     """When a deliberate setting or stop (an `Intent`), such as a standby, began, and who made it."""
 
     key: str
+    """The `Intent.key` of the setting or stop."""
     time: float
     """The intent has been in effect without interruption since this time."""
     exact: bool = False
@@ -148,6 +150,7 @@ class Changes(NamedTuple):
         return next((origin for origin in self.origins if origin.key == intent.key), None)
 
     def left_over(self, intent: Intent) -> bool:
-        """Returns whether the intent is known to be older than a day."""
+        """Returns whether the intent is known to be older than a day, so that somebody has probably
+        forgotten to end it."""
         origin = self.origin(intent)
         return origin is not None and self.now - origin.time > FORGOTTEN_AFTER

@@ -90,6 +90,7 @@ class ResourceState(NamedTuple):
     @property
     def copied(self) -> bool:
         """Returns whether it is an instance of a clone or bundle."""
+        # Two containers mean a group inside a clone.
         return self.around in ("clone", "bundle") or len(self.parents) > 1
 
 
@@ -170,6 +171,7 @@ class NoCluster(NamedTuple):
     """A tool could not get the status, because Pacemaker does not run on this node."""
 
     line: str
+    """The tool's error message."""
 
 
 def _count_instances(resources: tuple[ResourceState, ...]) -> dict[str, int]:
@@ -203,6 +205,7 @@ class ClusterState(NamedTuple):
     """Whether the nodes run different releases of Pacemaker, according to the DC."""
     maintenance: bool = False
     fencing: bool = True
+    """Whether fencing is enabled (stonith-enabled)."""
     stopped: bool = False
     """The cluster property stop-all-resources."""
     no_quorum_policy: str = "stop"
@@ -244,6 +247,7 @@ class ClusterState(NamedTuple):
         promoted = (
             instance for instance in self.resources if instance.role in ("Promoted", "Master")
         )
+        # A clone is identified by the outermost container, or by the primitive if the status shows none.
         return len({instance.parents[:1] or plain(instance.id) for instance in promoted})
 
     def name_of(self, nodeid: int) -> str | None:
@@ -282,12 +286,15 @@ class ClusterState(NamedTuple):
     def completed(self) -> ClusterState:
         """Returns a pasted status whose resources are completed from its failures.
 
-        A failed resource may be hidden in a clone or cut off, and old releases show a blocked resource as
-        failed and unmanaged."""
-        stuck = {plain(failure.resource) for failure in self.failures if failure.task == "stop"}
-        listed = [
+        Old releases show a blocked resource as failed and unmanaged, so such a resource with a failed stop
+        is marked as blocked. A failed resource may also be hidden in a clone or cut off from the text; it
+        is then added without a role."""
+        failed_to_stop = {
+            plain(failure.resource) for failure in self.failures if failure.task == "stop"
+        }
+        resources = [
             resource._replace(blocked=True)
-            if resource.failed and not resource.managed and plain(resource.id) in stuck
+            if resource.failed and not resource.managed and plain(resource.id) in failed_to_stop
             else resource
             for resource in self.resources
         ]
@@ -296,9 +303,9 @@ class ClusterState(NamedTuple):
             for entries in (self.failures, self.fail_counts)
             for entry in entries
         }
-        unlisted = sorted(failed - {plain(resource.id) for resource in listed})
+        unlisted = sorted(failed - {plain(resource.id) for resource in resources})
         return self._replace(
-            resources=(*listed, *(ResourceState(name, "", "") for name in unlisted))
+            resources=(*resources, *(ResourceState(name, "", "") for name in unlisted))
         )
 
 
@@ -328,12 +335,12 @@ EXIT_CODE_MEANINGS = {
 
 def said(failure: Failure) -> str:
     """Returns a failure as one line: `monitor on n1: not running (exit reason)`."""
-    result = failure.meaning.lower() or f"exit code {failure.code}"
+    outcome = failure.meaning.lower() or f"exit code {failure.code}"
     # Pacemaker 3 says "Done" for an action that ran to its end, and capitalises the result.
     if failure.status.lower() not in ("", "complete", "done"):
-        result = failure.status.lower()
+        outcome = failure.status.lower()
     reason = f" ({failure.reason})" if failure.reason else ""
-    return f"{failure.task} on {failure.node}: {result}{reason}"
+    return f"{failure.task} on {failure.node}: {outcome}{reason}"
 
 
 def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
@@ -350,8 +357,8 @@ def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
 
 
 def result(failure: Failure) -> int:
-    """Returns the exit code of a failure, or the equivalent code if the action timed out or its agent is
-    not installed."""
+    """Returns the exit code of a failure, or the equivalent code if the action timed out (124) or its agent
+    is not installed (5)."""
     status = failure.status.lower()
     return 124 if "timed out" in status else 5 if "not installed" in status else failure.code
 
@@ -366,6 +373,7 @@ def meaning(failure: Failure) -> str:
     """Returns the meaning of a failure in plain words; empty if its exit code has none."""
     if lacks_agent(failure):
         return f"its agent or unit is not installed on {failure.node}"
+    # 7 is "not running".
     if failure.task == "start" and result(failure) == 7:
         return "the service did not come up"
     return EXIT_CODE_MEANINGS.get(result(failure), "").format(node=failure.node)
@@ -390,6 +398,7 @@ class Instances(NamedTuple):
     instances: tuple[ResourceState, ...]
     failures: tuple[Failure, ...]
     counts: tuple[FailCount, ...]
+    """The fail counts of the primitive."""
 
     @property
     def first(self) -> ResourceState:
@@ -469,7 +478,8 @@ def can_start_resources(cluster: ClusterState) -> bool:
         for node in cluster.nodes
     )
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
-    # While a node has to be fenced, the cluster is busy until that has worked.
+    # Work in progress means that resources may be about to start. That does not apply while a node
+    # is unclean: the cluster then stays at work until fencing succeeds, which may be never.
     busy = cluster.at_work and not any(node.unclean for node in cluster.nodes)
     return has_usable_node and quorate and not (cluster.maintenance or cluster.stopped or busy)
 

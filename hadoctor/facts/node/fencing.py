@@ -41,6 +41,7 @@ class FenceEvent(NamedTuple):
     completed: str = ""
     """The time of completion as stonith_admin prints it. The text sorts by time."""
     reason: str = ""
+    """Why it failed."""
 
     @property
     def took_down(self) -> bool:
@@ -53,8 +54,8 @@ class FenceEvent(NamedTuple):
 
         try:
             # Python 3.10 accepts neither a Z nor a blank before the offset, and only 3 or 6 decimals.
-            plain = re.sub(r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00"))
-            parsed = datetime.fromisoformat(plain)
+            iso_text = re.sub(r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00"))
+            parsed = datetime.fromisoformat(iso_text)
         except ValueError:
             return None
         return (parsed if parsed.tzinfo else parsed.replace(tzinfo=timezone.utc)).timestamp()
@@ -211,6 +212,7 @@ class PowerKey(NamedTuple):
     origin: str = ""
     """The file that sets it; empty if none does."""
     line: str = ""
+    """The line of that file."""
     active: bool = True
     """Whether systemd-logind, which handles the button, is running."""
     running: str = ""

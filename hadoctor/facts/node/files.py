@@ -49,6 +49,7 @@ class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
 
     down: bool = False
+    """Whether the file system is not available."""
     differs: bool = False
     """Whether the corosync.conf in /etc/corosync is not the one in /etc/pve."""
     version: int = 0
@@ -116,6 +117,8 @@ CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces
 /etc/corosync/corosync.conf on all nodes and reloads it."""
 LOCAL = "/etc/corosync/corosync.conf"
+"""The copy that corosync reads."""
+# Commands and advice that findings about Proxmox VE quote.
 QDEVICE = "pvecm qdevice setup ADDRESS"
 PAUSE_HA = "stop pve-ha-lrm on all nodes, then pve-ha-crm: otherwise the HA watchdog resets nodes"
 WHY_QDEVICE = (

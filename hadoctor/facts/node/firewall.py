@@ -21,7 +21,7 @@ from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
 
 
 def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
-    """Returns the rules and drop policies as texts to compare; None if the rule set is uncertain."""
+    """Returns the rules and drop policies as texts to compare; None if some rules may be missing."""
     ruleset = firewall.rules()
     if ruleset.doubts:
         return None
@@ -100,6 +100,7 @@ class FirewallUnit(NamedTuple):
     flushes: bool = False
     """nftables: its file begins by deleting all rules, including those of other programs."""
     failed: bool = False
+    """Whether the unit is in the state `failed`."""
 
 
 @compared(

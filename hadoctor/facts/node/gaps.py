@@ -78,6 +78,7 @@ IN_TRANSITION = Unknown("the cluster is still starting or moving them", Missing.
 def unexamined_parts(node: str, facts: Facts) -> Iterator[Unseen]:
     """Returns the parts of the cluster's state that could not be examined on a node. `node` is the path of
     the input."""
+    # Timeouts of other probes are listed only if no part of the cluster itself is missing.
     parts = list(_unexamined_core_parts(facts)) or _timed_out_parts(facts)
     return (part._replace(node=node) for part in parts)
 
@@ -104,6 +105,7 @@ def uses_pacemaker(facts: Facts) -> bool:
 
 
 def _corosync_runs(facts: Facts) -> bool:
+    # If the processes are unknown, corosync is assumed to run.
     stack = facts.get(Stack)
     return isinstance(stack, Unknown) or stack.corosync is not None
 
@@ -115,28 +117,35 @@ def _is_remote_node(facts: Facts) -> bool:
 
 
 def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
-    conf, remote, runs = facts.get(CorosyncFile), _is_remote_node(facts), _corosync_runs(facts)
+    conf, remote, corosync_runs = (
+        facts.get(CorosyncFile),
+        _is_remote_node(facts),
+        _corosync_runs(facts),
+    )
     if not remote:
         if isinstance(conf, Unknown):
             yield Unseen(ClusterPart.CONFIGURATION, conf)
         if not is_clustered(facts):
             return
         for part, kind in COROSYNC_PARTS:
-            yield from _part_if_unknown(part, facts.get(kind), None if runs else COROSYNC_DOWN)
+            yield from _part_if_unknown(
+                part, facts.get(kind), None if corosync_runs else COROSYNC_DOWN
+            )
     if uses_pacemaker(facts):
         stack = facts.get(Stack)
         alive = isinstance(stack, Unknown) or stack.pacemaker is not None or remote
         down = None if alive else PACEMAKER_DOWN
         for part, kind in PACEMAKER_PARTS:
             yield from _part_if_unknown(
-                part, facts.get(kind), down if runs or remote else COROSYNC_DOWN
+                part, facts.get(kind), down if corosync_runs or remote else COROSYNC_DOWN
             )
         cluster = facts.get(ClusterState)
         if isinstance(cluster, ClusterState):
             if cluster.starting or cluster.at_work:
                 yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
             discarded = facts.get(DiscardedCibs)
-            # An empty configuration may mean that Pacemaker has discarded the real one.
+            # An empty configuration may mean that Pacemaker has discarded the real one. Without the
+            # permission to look for discarded files, that cannot be ruled out.
             if not cluster.resources and _is_permission_denied(discarded):
                 yield Unseen(ClusterPart.CIB, discarded)
 

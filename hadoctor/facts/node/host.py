@@ -108,6 +108,7 @@ class Clock(NamedTuple):
     container: bool = False
     """Whether the node shares the clock of another host."""
     virtual: bool = False
+    """Whether the node is a virtual machine."""
 
     @property
     def running(self) -> tuple[TimeDaemon, ...]:
@@ -159,6 +160,7 @@ class CpuTime(NamedTuple):
     stolen: float = 0.0
     """The share of CPU time that the hypervisor gave to others meanwhile (steal)."""
     idle: float = 1.0
+    """The share of CPU time that was idle meanwhile."""
     waiting: float | None = None
     """The share of the last minute in which something waited for a processor (`some avg60` in
     /proc/pressure/cpu), 0 to 1."""
@@ -241,6 +243,7 @@ class Room(NamedTuple):
 @compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(partial=True))
 class Storage(NamedTuple):
     rooms: tuple[Room, ...]
+    """The capacity of each file system."""
 
 
 def _format_memory_size(size: int) -> str:
@@ -268,6 +271,8 @@ class Memory(NamedTuple):
 
 
 class FilesOfDaemon(NamedTuple):
+    """The number of open files of a daemon (`used`), and the most that it may open (`limit`)."""
+
     name: str
     pid: int
     used: int
@@ -291,6 +296,7 @@ class Upgrades(NamedTuple):
     origin: str = ""
     """The command or file that this information comes from."""
     line: str = ""
+    """The line in `origin` that enables the upgrades."""
     excluded: tuple[str, ...] = ()
     """The cluster packages that are excluded from the upgrades."""
     packages: tuple[str, ...] = ()

@@ -83,7 +83,8 @@ class Identity(NamedTuple):
 
     @property
     def distribution(self) -> Distribution | None:
-        # A plain `check` imports this module, and has no use for the table.
+        # Imported here, because `hadoctor check` on files also loads this module, but needs no
+        # distributions.
         from hadoctor.model.distributions import find_distribution
 
         return find_distribution(self.os_id, *self.os_like)
@@ -176,8 +177,9 @@ def _name_entries(corosync: Corosync) -> Iterator[tuple[NodelistNode, Entry]]:
                 yield node, node.keys[key]
 
 
-# The correct address for each name in the nodelist, as far as this node knows. The resolver's answer for
-# the name is never used, as it may be wrong.
+# The correct address for each name in the nodelist, as far as this node knows. It comes from the nodelist,
+# the running corosync, the hosts file or the interfaces. The resolver's answer is never used, as it may be
+# the very thing that is wrong.
 
 _RING_ADDRESS = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
 
@@ -199,6 +201,7 @@ class Addresses:
         self._interfaces = interfaces
         self._local = local
         self._members = dict(_member_addresses(running)) if running else {}
+        """The addresses that the running corosync uses, by node ID and link."""
 
     def of(self, node: NodelistNode) -> dict[str, Literal | None]:
         """Returns the correct address for each name of a node in the nodelist; None where it is unknown."""
@@ -209,7 +212,8 @@ class Addresses:
         }
         if node.name is None or node.name.text in links or not is_host_name(node.name):
             return links
-        # Only tools use the node's name, and they connect to the first link.
+        # corosync does not resolve this `name`; only tools connect to it. It gets the first known address
+        # of the node's links.
         addresses = [self._link_address(node, link) for link in node.addresses]
         return {**links, node.name.text: next((address for address in addresses if address), None)}
 
@@ -236,12 +240,12 @@ class Addresses:
         certain = self._certain_address(node, link)
         if certain:
             return certain
-        elsewhere = {
+        of_other_nodes = {
             address
             for address, positions in self.owners().items()
             if node.position not in positions
         }
-        candidates = set(self._from_hosts_file(node, link)) - elsewhere
+        candidates = set(self._from_hosts_file(node, link)) - of_other_nodes
         if len(candidates) == 1:
             return candidates.pop()
         return None if candidates or node is not self._local else self._address_near_peers(link)
@@ -254,7 +258,8 @@ class Addresses:
             literal = self._members.get((node.nodeid or 0, link))
             if literal is None or not self._is_usable(literal):
                 return None
-        # If the nodelist is wrong, corosync uses the wrong address, too.
+        # The running corosync is no proof: it took its addresses from the nodelist, which may be wrong. So
+        # its address is also checked against this host's interfaces.
         return None if self.denied(node, literal) else literal
 
     def _from_hosts_file(self, node: NodelistNode, link: int) -> Iterator[Literal]:

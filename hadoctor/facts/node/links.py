@@ -86,6 +86,8 @@ class Ring(NamedTuple):
         and form a new ring. All its information about members is then outdated."""
         names = ("runtime.config.totem.token", "runtime.config.totem.consensus")
         token, consensus = (number(running.keys.get(name)) for name in names)
+        # Noticing the loss takes `token`, and agreeing on a new ring `consensus`. Half as much again is a
+        # margin.
         return token > 0 and self.token_age > 1.5 * (token + consensus)
 
 
@@ -164,7 +166,8 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
         down = log.down(state.nodeid, state.link)
         if member is None or member.status != "joined" or down is None or down.last is None:
             continue
-        # A link is down until the node joins for the first time.
+        # A link also goes down whenever its node leaves, and it starts as down. Each of these downs is
+        # followed by a join of the node, so one is subtracted for each join.
         times = state.downs - max(1, member.joins)
         ago = log.now - down.last
         if times >= MIN_FLAPS and ago <= RECENT_SECONDS:
@@ -176,6 +179,7 @@ def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
     """Returns the links to members whose round trip takes more than a tenth of the token timeout."""
     token, joined = number(running.keys.get("runtime.config.totem.token")), running.joined
     up = (link for link in links.links if link.connected and link.nodeid in joined)
+    # The latency is in microseconds and the token in milliseconds: a tenth of it is `token * 1000 / 10`.
     return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]
 
 

@@ -58,6 +58,7 @@ class Stuck(NamedTuple):
     message: str
     """The sequence number of that message, as corosync prints it."""
     times: int
+    """The number of these lines. The other fields are like those of `Symptom`."""
     line: str
     origin: str
     first: float | None = None
@@ -70,6 +71,7 @@ class FailedExit(NamedTuple):
     lines: tuple[str, ...]
     origin: str
     last: float | None = None
+    """The time of the exit in seconds since the epoch; None if the log has no times."""
 
 
 class AgentError(NamedTuple):
@@ -94,6 +96,7 @@ class Log(NamedTuple):
     since: float = 0.0
     """The start of the current period: an hour ago, or the start of corosync if that was later."""
     now: float = 0.0
+    """When the logs were read, in seconds since the epoch."""
     cut: bool = False
     """Whether some of the log was not read because of its size."""
     downs: tuple[LinkDowns, ...] = ()
@@ -134,7 +137,8 @@ class Log(NamedTuple):
     def summarized(self) -> Log:
         """Returns a copy with the summaries computed from the events."""
         recent = self.between(self.since)
-        # The times of pasted lines may be of different zones.
+        # Pasted lines may be from different time zones, so their times do not show which failures came
+        # before the last start.
         recent = recent if self.pasted else _without_earlier_failures(recent)
         errors = {
             (event.origin, event.values.get("resource", ""), event.values.get("action", "")): event
@@ -153,7 +157,7 @@ class Log(NamedTuple):
         )
 
     def conf_changed_after(self, symptom: Symptom) -> bool:
-        # The time of a log line is cut off after the seconds.
+        # Log times are cut off after the seconds, so the line may be up to a second later than it says.
         return symptom.last is not None and self.conf_written > symptom.last + 1
 
     def down(self, nodeid: int, link: int) -> LinkDowns | None:
@@ -173,6 +177,7 @@ class LogStorage(NamedTuple):
     origin: str = ""
     """The file that sets it; empty if none does."""
     line: str = ""
+    """The line of that file."""
     folder: bool = True
     """Whether /var/log/journal exists."""
     other: tuple[str, ...] = ()
@@ -198,7 +203,8 @@ def _without_earlier_failures(events: Sequence[Event]) -> list[Event]:
     """Removes the failures from before the last start of corosync, which do not explain why it is down
     now."""
     failures = {"exited", *(kind.event for kind in message_kinds().values() if kind.stopped)}
-    # A file has only whole seconds, so its lines may seem to precede the start in the journal.
+    # A log file has only whole seconds, while the journal has fractions. One second is subtracted, so that
+    # a failure in the file does not seem to precede the start in the journal.
     start = max((event.time for event in events if event.kind == "corosync"), default=0.0) - 1
     return [event for event in events if not (event.kind in failures and 0 < event.time < start)]
 
@@ -240,6 +246,7 @@ def _stuck_retransmits(events: Sequence[Event]) -> Iterator[Stuck]:
     for group in _group_by_log(
         (event for event in events if "oldest" in event.values), "retransmits"
     ):
+        # `same` is the final run of lines with the same oldest message, newest first.
         last, *_ = same = list(next(groupby(reversed(group), lambda event: event.values))[1])
         span = same[-1].time or None, last.time or None
         yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)

@@ -42,7 +42,7 @@ def absent(
     running: RunningMap, links: KnetLinks | None, routes: Routes | None = None
 ) -> tuple[Absent, ...]:
     """Returns the nodes in the nodelist that are not members, except those whose ID is unknown."""
-    # Only possible once the daemon knows at least itself.
+    # Until corosync lists at least itself as a member, every node would seem to be missing.
     nodes = running.nodes if running.joined else ()
     missing = (node for node in nodes if node.nodeid and node.nodeid not in running.joined)
     return tuple(_describe_absent(node, running, links, routes) for node in missing)
@@ -73,7 +73,8 @@ def _describe_absent(
     details = (
         *((("knet", _describe_links(node.name, states)),) if states else ()),
         *(("ip neigh", text) for text in _describe_neighbours(direct)),
-        # Only the route reveals a netmask that is too long.
+        # If this host's netmask is too long, a node on the same network seems to be outside of it, and its
+        # packets go to a gateway. Only the route shows that, so every gateway is mentioned.
         *(
             ("ip route", f"packets to {route.peer} go through {route.gateway}")
             for route in node_routes
@@ -167,7 +168,7 @@ class Membership(NamedTuple):
 def _membership_without_cmap(facts: Facts) -> Membership | None:
     """Works out the membership without the full cmap, from the other tools of corosync. The names come from
     corosync.conf if that is known."""
-    quorum, seen, knet = facts.get(QuorumState), facts.get(Members), facts.get(KnetLinks)
+    quorum, cmap_members, knet = facts.get(QuorumState), facts.get(Members), facts.get(KnetLinks)
     names = _node_names(facts.get(Corosync))
 
     def absent_node(nodeid: int, status: str, line: str = "", address: str = "") -> Absent:
@@ -175,41 +176,45 @@ def _membership_without_cmap(facts: Facts) -> Membership | None:
         return Absent(name, f"{name} {status}", line, (), one_way=False)
 
     membership = None
-    if isinstance(seen, Members):
-        left = tuple(
+    if isinstance(cmap_members, Members):
+        missing = tuple(
             absent_node(
                 member.nodeid,
                 "has left",
                 f"members.{member.nodeid}.status = left",
                 member.addresses.get(0, ""),
             )
-            for member in seen.members
+            for member in cmap_members.members
             if member.status == "left"
         )
-        ids = {member.nodeid for member in seen.members}
-        never = sorted(names.keys() - ids) if ids <= names.keys() else []
-        left += tuple(
-            absent_node(nodeid, "has not been seen since corosync started here") for nodeid in never
+        ids = {member.nodeid for member in cmap_members.members}
+        # The names are only trusted if corosync.conf has all the IDs that corosync has seen.
+        never_seen = sorted(names.keys() - ids) if ids <= names.keys() else []
+        missing += tuple(
+            absent_node(nodeid, "has not been seen since corosync started here")
+            for nodeid in never_seen
         )
-        membership = Membership(len(ids) + len(never), left, "corosync-cmapctl")
+        membership = Membership(len(ids) + len(never_seen), missing, "corosync-cmapctl")
     elif isinstance(knet, KnetLinks):
         ids = {link.nodeid for link in knet.links}
         disconnected = sorted(ids - knet.reached)
-        left = tuple(
+        missing = tuple(
             absent_node(nodeid, "is connected on no link", f"nodeid {nodeid}")
             for nodeid in disconnected
         )
-        membership = Membership(max(len(ids) + 1, len(names)), left, "corosync-cfgtool -s")
+        # knet lists only the other nodes, so one is added for this node.
+        membership = Membership(max(len(ids) + 1, len(names)), missing, "corosync-cfgtool -s")
     if isinstance(quorum, Unknown) or not quorum.total or (membership and membership.absent):
         return membership
     origin, lacking = "corosync-quorumtool -s", quorum.lacking
     present = {voter.nodeid for voter in quorum.voters if voter.nodeid}
     all_listed = sum(voter.votes for voter in quorum.voters) == quorum.total
+    # If the listed voters account for all votes, the other nodes of corosync.conf are the missing ones.
     if lacking and all_listed and present < names.keys():
-        left = tuple(
+        missing = tuple(
             absent_node(nodeid, "is not a member") for nodeid in sorted(names.keys() - present)
         )
-        return Membership(len(names), left, origin)
+        return Membership(len(names), missing, origin)
     cluster = facts.get(ClusterState)
     nodes = (
         [node for node in cluster.nodes if node.type == "member"]
@@ -217,10 +222,15 @@ def _membership_without_cmap(facts: Facts) -> Membership | None:
         else []
     )
     offline = [node.name for node in nodes if not node.online]
-    # A node is also offline if only its Pacemaker is down.
+    # Pacemaker also shows a node as offline if only its Pacemaker is down. So its offline nodes are used
+    # only if their number equals the missing votes, and that of the others the present votes.
     if lacking == len(offline) > 0 and len(nodes) - len(offline) == quorum.total:
-        left = tuple(Absent(name, f"{name} is offline", "", (), one_way=False) for name in offline)
-        return Membership(len(nodes), left, origin)
+        missing = tuple(
+            Absent(name, f"{name} is offline", "", (), one_way=False) for name in offline
+        )
+        return Membership(len(nodes), missing, origin)
+    # Only the number of missing votes is known. If all nodes of corosync.conf are members, no node is
+    # missing.
     return Membership(
         quorum.expected, (), origin, 0 if all_listed and present == names.keys() else lacking
     )
@@ -243,6 +253,7 @@ class Quorate(NamedTuple):
     value: bool
     """Also true without a quorum provider."""
     origin: str = "cibadmin --query"
+    """The command that this information comes from."""
     line: str = 'have-quorum="0"'
     """What shows that there is no quorum, if corosync's votes are unknown."""
 

@@ -174,6 +174,7 @@ class Carriers(NamedTuple):
     carriers: tuple[Carrier, ...] = ()
     bonds: tuple[Bond, ...] = ()
     seconds: float = 0.0
+    """The time between the two readings of the counters."""
 
     def get(self, name: str) -> Carrier | None:
         return next((carrier for carrier in self.carriers if carrier.name == name), None)
@@ -210,6 +211,7 @@ class LinkSetup(NamedTuple):
     origin: str = ""
     """The file and line with one of these settings."""
     line: str = ""
+    """The text of that line."""
 
 
 @compared(waits="unit {} that waits for the network", known=VARYING)
@@ -227,6 +229,7 @@ class NetworkSetup(NamedTuple):
 @compared("connection tracking", SymptomTopic.NETWORK, entries=VARYING)
 class Conntrack(NamedTuple):
     entries: int = 0
+    """The number of tracked connections."""
     limit: int = 0
     """The maximum number of entries; 0 if the kernel tracks no connections or has no limit."""
 

@@ -18,10 +18,13 @@ from hadoctor.model.corosync import Corosync
 # Packet paths: where the captured packets were seen, and where they got lost.
 
 CAPTURE_ORIGIN = "packet headers"
+"""What findings name as the source of their evidence, in place of a command."""
 MIN_PACKETS = 2
 """The minimum number of packets that counts as evidence. A single one may have passed just as the counting
 began or ended."""
 USUAL_PORTS = range(5000, 6000)
+"""The UDP ports around corosync's default of 5405, where a wrongly configured corosync is most likely to
+send."""
 
 
 class Trail(NamedTuple):
@@ -29,10 +32,13 @@ class Trail(NamedTuple):
     directions."""
 
     name: str
+    """The name of the other node."""
     nodeid: int
     route: Route
     port: int
+    """corosync's port on this link."""
     member: bool = False
+    """Whether the other node is a member of this node's ring."""
     arrived: int = 0
     """The packets that reached an interface of this node, for corosync's address and port."""
     passed: int | None = None
@@ -45,6 +51,7 @@ class Trail(NamedTuple):
     silent: bool = False
     """Whether a corosync on that node would have sent something in this time, but nothing came."""
     incoming: Flow | None = None
+    """A flow from the other node that is addressed to this node's corosync, if there is one."""
     astray: Flow | None = None
     """Packets that the other node's corosync sends to a port or multicast address that this node does not
     use."""
@@ -53,6 +60,7 @@ class Trail(NamedTuple):
     alias: str = ""
     """The source address that the other node's packets come with, if it is not the one in the nodelist."""
     refusal: Refusal | None = None
+    """An ICMP error that another host returned for this node's packets."""
     multicast: bool = False
     """Whether the other node's packets to this node's multicast address arrive."""
     answered: bool = False
@@ -81,6 +89,7 @@ class Trails(NamedTuple):
     """Packets that reach corosync's sockets from hosts outside the nodelist."""
     seconds: float = 0.0
     counters: Mapping[str, int] = {}
+    """The kernel's error counters that grew during the capture: see `Traffic.counters`."""
 
     @staticmethod
     def derived(facts: Facts) -> Trails | Unknown:
@@ -147,7 +156,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> Trails | Unknown:
             for flow in _flows_from_peer(capture, route)
             if (flow.target, flow.port) == (route.own, port)
         ]
-        passed, left = (
+        passed, sent = (
             _count_passed(capture, route, port),
             _count_packets(_flows_to_peer(capture, route, port)),
         )
@@ -161,11 +170,14 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> Trails | Unknown:
                 passed=passed
                 if capture.complete and not any(flow.sctp for flow in incoming)
                 else None,
-                left=left if left or (failing and _would_be_captured(route, traffic)) else None,
+                # That no packet left is evidence only if the kernel counted errors and the capture would
+                # show them.
+                left=sent if sent or (failing and _would_be_captured(route, traffic)) else None,
                 incoming=incoming[0] if incoming else None,
             )
         )
-    # While some packets leave, the daemon need not have tried to send the others.
+    # If packets leave on some paths, these may be the only ones on which the daemon has tried to send. A
+    # count of 0 on the others then proves nothing, and becomes None.
     if any(trail.left for trail in trails):
         trails = [trail._replace(left=trail.left or None) for trail in trails]
     return Trails(tuple(trails), (), capture.seconds, traffic.counters)
@@ -197,21 +209,22 @@ def _count_packets(flows: list[Flow]) -> int:
 
 def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
     """Yields the route on each link to each other node of the running nodelist whose address is known."""
-    itself, known = (
+    local_member, route_by_peer = (
         running.member(running.own_id),
         {(route.link, route.listed): route for route in routes.routes},
     )
-    for node in (node for node in running.nodes if itself and node != running.own):
+    for node in (node for node in running.nodes if local_member and node != running.own):
         member = running.member(node.nodeid)
         for link, text in running.addresses(node).items():
-            route, peer = known.get((link, text)), parse(text)
+            route, peer = route_by_peer.get((link, text)), parse(text)
             if member and not isinstance(peer, Literal):
-                # The name may have had another address when corosync started.
+                # The name may have had another address when corosync started, so use the one that corosync
+                # reports.
                 peer = parse(member.addresses.get(link, ""))
             if route and (not isinstance(peer, Literal) or str(peer) == route.peer):
                 yield node, route
-            elif itself and link in itself.addresses and isinstance(peer, Literal):
-                yield node, Route(link, itself.addresses[link], str(peer))
+            elif local_member and link in local_member.addresses and isinstance(peer, Literal):
+                yield node, Route(link, local_member.addresses[link], str(peer))
 
 
 def _flows_not_in_nodelist(
@@ -254,24 +267,27 @@ def _packet_path(
         flow for flow in incoming if flow.port == port and flow.target in (route.own, running.group)
     ]
     outgoing, passed = _flows_to_peer(capture, route, port), _count_passed(capture, route, port)
+    # The first two fields of an `Exchange` are its node ID and its link.
     knet = next(
         (exchange for exchange in traffic.exchanges if exchange[:2] == (node.nodeid, route.link)),
         None,
     )
     arrived = max(passed, _count_packets(addressed))
+    # The absence of packets proves something only if the capture lasted for two of knet's pings.
     long_enough = capture.complete and capture.seconds >= 2 * running.ping_interval(route.link)
     astray = (
         None
         if arrived
         else next((flow for flow in incoming if _is_misdirected(flow, port, bound_ports)), None)
     )
+    # Packets from an unknown address, but with the peer's hardware address, come from the peer itself.
     same_host = (
         stranger.source
         for stranger in strangers
         if stranger.mac == route.mac != "" and not route.gateway
     )
     alias = "" if arrived else next(same_host, "")
-    left = _count_packets(outgoing)
+    sent = _count_packets(outgoing)
     must_send = long_enough and not detour and _must_leave(route, running, traffic, knet)
     return Trail(
         node.name,
@@ -282,11 +298,13 @@ def _packet_path(
         arrived,
         passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
         knet.accepted if knet else None,
-        left if left or must_send else None,
-        # With the other transports, only one node of each ring sends to the nodes outside of it.
+        sent if sent or must_send else None,
+        # `silent`: only knet pings every node all the time. With the other transports, only one node of
+        # each ring sends to the nodes outside of it, so silence proves nothing.
         bool(knet) and long_enough and not (arrived or astray or alias or (knet and knet.accepted)),
         addressed[0] if addressed else None,
         astray,
+        # `rewritten`: packets to the peer leave, but none of them with corosync's own address.
         next(
             (
                 flow.source
@@ -296,6 +314,7 @@ def _packet_path(
             "",
         ),
         alias,
+        # `refusal`: fields 2 and 3 of a `Refusal` are the target and the port of the refused packets.
         next(
             (
                 refusal
@@ -320,18 +339,20 @@ def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -
     like_knet = all(flow.source_port == flow.port for flow in flows)
     if running.transport == "knet":
         return "" if like_knet else "udp or udpu"
-    # The ring may have formed just before the capture.
-    token = any(
+    # The ring may have formed just before the capture, so a udpu peer may be sending only the token, which
+    # looks like knet. This node then sends the token too, from corosync's port to another host.
+    sends_token = any(
         flow.outgoing and flow.source_port == flow.port and flow.target != flow.source
         for flow in capture.flows
     )
-    return "knet" if running.transport == "udpu" and like_knet and not token else ""
+    return "knet" if running.transport == "udpu" and like_knet and not sends_token else ""
 
 
 def _is_misdirected(flow: Flow, port: int, bound_ports: set[int] | None) -> bool:
     """Returns whether a flow looks like corosync's, but goes to the wrong port or multicast address. knet
     sends from the port that it sends to, multicast from the port below it, and udpu from any port."""
     target = parse(flow.target)
+    # Ports below 1024 belong to system services.
     if flow.packets < MIN_PACKETS or min(flow.port, flow.source_port) < 1024:
         return False
     if isinstance(target, Literal) and (target.multicast or flow.target == "255.255.255.255"):
@@ -342,6 +363,7 @@ def _is_misdirected(flow: Flow, port: int, bound_ports: set[int] | None) -> bool
 
 def _must_leave(route: Route, running: RunningMap, traffic: Traffic, knet: Exchange | None) -> bool:
     """Returns whether corosync must have sent packets on this route that the capture would show."""
+    # knet counts its pings. A udpu node that is alone keeps contacting all other nodes.
     sending = knet.sent > 0 if knet else running.transport == "udpu" and len(running.joined) == 1
     return sending and _would_be_captured(route, traffic)
 
@@ -378,21 +400,20 @@ class Measured(NamedTuple):
 
     @staticmethod
     def derived(facts: Facts) -> Measured | Unknown:
-        pings, corosync, running = facts.get(Pings), facts.get(Corosync), facts.get(RunningMap)
+        pings, conf, running = facts.get(Pings), facts.get(Corosync), facts.get(RunningMap)
         if isinstance(pings, Unknown):
             return NOT_MEASURED if pings.kind is Missing.NOT_GIVEN else pings
-        if isinstance(corosync, Unknown):
-            return corosync
+        if isinstance(conf, Unknown):
+            return conf
         keys = {} if isinstance(running, Unknown) else running.keys
-        token = number(keys.get("runtime.config.totem.token")) or corosync.timers.token
-        # Facts of older releases have no names.
-        names = {
-            entry.text: node.label for node in corosync.nodes for entry in node.addresses.values()
-        }
+        token = number(keys.get("runtime.config.totem.token")) or conf.timers.token
+        # Facts saved by older releases of hadoctor lack `Ping.node`, so it is filled in from the nodelist.
+        names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
         named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
-        return Measured(pings._replace(pings=tuple(named)), corosync, token)
+        return Measured(pings._replace(pings=tuple(named)), conf, token)
 
     def slow(self, ping: Ping) -> bool:
+        """Returns whether the round trip takes more than a tenth of the token timeout."""
         return ping.round_trip > self.token / 10
 
     def ping_timeout(self, link: int) -> int:
@@ -407,7 +428,8 @@ class Measured(NamedTuple):
         )
 
     def too_slow(self, ping: Ping) -> bool:
-        """Returns whether corosync cannot work over this path."""
+        """Returns whether corosync cannot work over this path: the round trip exceeds knet's ping timeout
+        or the token timeout. With other transports, the limit is half of the token timeout."""
         return ping.round_trip > min(self.ping_timeout(ping.link) or self.token / 2, self.token)
 
     @staticmethod

@@ -23,10 +23,10 @@ class Ping(NamedTuple):
     """Whether full-sized pings vanished without an error, while small ones were answered."""
     sent: int = 0
     received: int = 0
-    """The numbers of small pings sent and answered. Both are 0 in facts from releases that did not count
-    them."""
+    """The numbers of small pings sent and answered. Both are 0 in facts saved by releases of hadoctor that
+    did not count them."""
     limited: bool = False
-    """Whether a rate limit for ICMP may explain the lost ones."""
+    """Whether a rate limit for ICMP may explain why fewer pings were received than sent."""
     round_trip: float = 0.0
     """The median round trip in milliseconds; 0 without an answer."""
     largest: int = 0
@@ -52,16 +52,19 @@ class Ping(NamedTuple):
 
     def stalls(self, transport: str) -> bool:
         """Returns whether packets are lost that corosync cannot do without. Only knet adapts their size."""
+        # knet shrinks its packets to fit, and starts with 576 bytes, so only a path below that stops it.
+        # udp and udpu keep sending full-sized packets, and count as stalled if less than 1400 bytes pass.
         return self.large_lost and 0 < self.largest < (576 if transport == "knet" else 1400)
 
     @property
     def payload(self) -> int:
         """Returns the argument of `ping -s` for a full-sized packet."""
+        # The IP header has 40 bytes with IPv6 and 20 with IPv4, and the ICMP header has 8.
         return self.size - (48 if ":" in self.peer else 28)
 
     @property
     def lossy(self) -> bool:
-        """Returns whether some pings are lost, but not all."""
+        """Returns whether some pings are lost, but not all. Fewer than three lost pings never count."""
         lost = self.sent - self.received
         return self.received > 0 and not self.limited and lost >= max(3, LOSSY_SHARE * self.sent)
 

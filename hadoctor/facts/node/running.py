@@ -54,6 +54,7 @@ class RunningNode(NamedTuple):
     """A node in the running nodelist. `nodeid` is 0 if unknown."""
 
     position: int
+    """Its index in the keys `nodelist.node.N`."""
     nodeid: int
     name: str
     """Its name in the nodelist, or its first address if it has no name."""
@@ -161,6 +162,7 @@ class RunningMap(NamedTuple):
 
     def addresses(self, node: RunningNode) -> dict[int, str]:
         """Returns the addresses of a node by link, as written in the nodelist."""
+        # corosync supports at most eight links.
         keys = {link: f"nodelist.node.{node.position}.ring{link}_addr" for link in range(8)}
         return {link: self.keys[key] for link, key in keys.items() if key in self.keys}
 
@@ -193,6 +195,7 @@ class RunningMap(NamedTuple):
 
     def port(self, link: int) -> int:
         configured = number(self.keys.get(f"totem.interface.{link}.mcastport"))
+        # By default, corosync 3 uses one port for each link, and corosync 2 the same port for both rings.
         return configured or DEFAULT_PORT + (0 if self._is_corosync_2 else link)
 
     def ping_interval(self, link: int) -> float:
@@ -280,9 +283,11 @@ class QuorumState(NamedTuple):
         device = "Qdevice" in self.flags or any(voter.nodeid == 0 for voter in self.voters)
         if not device or any(voter.nodeid == 0 and voter.votes for voter in self.voters):
             return missing
-        # The device has one vote, or one less than the nodes; without members, it may be voting.
-        nodes = sum(voter.votes for voter in self.voters)
-        return missing - 1 if nodes and missing > max(1, nodes - 1) else 0
+        # A quorum device exists, but is not shown as voting, so some of the missing votes may be its own.
+        # It has one vote, or one less than the nodes. Only if more are missing than it can have must a node
+        # be missing; one vote is then put down to the device. If no voters are listed, nothing can be told.
+        node_votes = sum(voter.votes for voter in self.voters)
+        return missing - 1 if node_votes and missing > max(1, node_votes - 1) else 0
 
 
 class Voters(NamedTuple):
@@ -387,9 +392,13 @@ def differences(
     if not changed:
         return ()
     needs: dict[str, Needs] = {}
+    # `find_changes` says which action each edit from the running configuration to the file needs.
     for edit in find_changes(_with_running_values(corosync, changed), corosync):
-        # Nodes may have changed their positions, so they count as one.
+        # A node may have another position in the file than in the cmap, so its keys cannot be matched. All
+        # changes of nodes share one entry, with the strongest action.
         key = NODE_PATH if edit.node else edit.key
+        # A change between a name and an address may be the same address, so no more than a reload is asked
+        # for.
         needs[key] = max(
             Needs.RELOAD if edit.by_name else edit.needs, needs.get(key, Needs.NOTHING)
         )
@@ -397,7 +406,8 @@ def differences(
     def with_needs(difference: Difference) -> Difference:
         need = needs.get(NODE_PATH if _ANY_NODE_KEY.fullmatch(difference.key) else difference.key)
         if not need and difference.option and not difference.option.reloadable:
-            # It has no effect, but a reload may keep the old value in the map.
+            # The change has no effect on the daemon. But a reload may keep the old value of such an option
+            # in the cmap, so only a restart removes the difference.
             device = difference.key.startswith("quorum.device.")
             need = Needs.DEVICE_RESTART if device else Needs.ROLLING_RESTART
         return difference._replace(needs=need or Needs.RELOAD)
@@ -417,7 +427,8 @@ def running_configuration(
     stored = _with_running_values(corosync, changed) if changed else corosync
     if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:
         return stored
-    # A reload stores these options without using them.
+    # A reload stores these options in the cmap, but votequorum keeps its old behaviour. The flags of
+    # corosync-quorumtool show which values are really in effect.
     votes = stored.votes
     flags = (
         ("wait_for_all", "WaitForAll", votes.wait_for_all),
@@ -456,7 +467,7 @@ def _compare_keys(
         for key, entry in corosync.cmap.entries.items()
         if key.startswith(COMPARED_PREFIXES)
     }
-    spoiled = corosync.cmap.spoiled
+    not_stored = corosync.cmap.spoiled
     same_nodes = _unordered_nodes(running.keys) == _unordered_nodes(
         {key: _cmap_text(entry) for key, entry in written.items()}
     )
@@ -471,7 +482,7 @@ def _compare_keys(
         if same_nodes and _ANY_NODE_KEY.fullmatch(key):
             continue
         entry, value = written.get(key), keys.get(key)
-        if entry is None and (_GENERATED_KEY.fullmatch(key) or key in spoiled):
+        if entry is None and (_GENERATED_KEY.fullmatch(key) or key in not_stored):
             continue
         text = None if entry is None else _cmap_text(entry)
         if text != value and not _is_link_default(corosync, key, value):
@@ -494,7 +505,9 @@ def _listening_ports(
             for socket in sockets.udp
             if socket.process == "corosync" and socket.address == address
         }
-        # Links may share an address. udp also uses the port below, udpu random ones for sending.
+        # A socket can be matched to a link only if no other link has its address. If the configured port is
+        # not among corosync's, udp listens on the highest (it also opens the port below). Otherwise the
+        # lowest is taken, as udpu also sends from random high ports.
         if ports and link.port and list(addresses.values()).count(address) == 1:
             usual = max(ports) if corosync.transport == "udp" else min(ports)
             port = link.port if link.port in ports else usual
@@ -514,6 +527,7 @@ def _is_link_default(corosync: Corosync, key: str, value: str | None) -> bool:
     group = derived_mcastaddr(
         corosync.text("totem.cluster_name") or "", link.number, 6 if ":" in value else 4
     )
+    # Any multicast address counts as the default if it is not used, or if the derived one is unknown.
     return corosync.transport != "udp" or bool(link.broadcast) or group in (None, parse(value))
 
 

@@ -56,11 +56,13 @@ class Service(NamedTuple):
     active: str = ""
     """ActiveState: active, inactive, failed, activating …"""
     sub: str = ""
+    """SubState: running, dead, auto-restart …"""
     result: str = ""
     """Why it is not active: success, exit-code, start-limit-hit …"""
     status: int = 0
     """The exit code of its process (ExecMainStatus); 200 to 245 come from systemd itself."""
     restarts: int = 0
+    """How often systemd has restarted it automatically."""
     drop_ins: tuple[str, ...] = ()
     """Drop-in files that change the unit."""
     path: str = ""
@@ -68,6 +70,7 @@ class Service(NamedTuple):
     stale: bool = False
     """Whether its files have changed since systemd read them."""
     after: tuple[str, ...] = ()
+    """The units that it starts after (After)."""
     wants: tuple[str, ...] = ()
     """Wants and Requires."""
     kill_mode: str = ""
@@ -203,6 +206,7 @@ DAEMONS = {
 }
 """The kernel's names of pacemakerd's daemons, and their full names."""
 TRUNCATED_NAMES = {"corosync-qdevic": "corosync-qdevice"}
+"""The full names of other daemons, by the kernel's names for them."""
 OTHERS = {
     "heartbeat": "Heartbeat",
     "keepalived": "keepalived",
@@ -222,6 +226,7 @@ class Unreachable(NamedTuple):
     unit: str
     command: str
     line: str
+    """The error message of `command`."""
 
 
 class Daemons(NamedTuple):
@@ -240,6 +245,8 @@ class Daemons(NamedTuple):
         return Daemons(stack, () if isinstance(services, Unknown) else services.services)
 
     def merged(self, later: Daemons) -> Daemons:
+        """Returns the units and errors of two pasted texts combined; those of the later one win. The result
+        has no list of processes."""
         units = {unit.name: unit for unit in (*self.units, *later.units)}
         errors = {error.unit: error for error in (*self.unreachable, *later.unreachable)}
         return Daemons(None, tuple(units.values()), tuple(errors.values()))

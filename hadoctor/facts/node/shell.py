@@ -89,7 +89,7 @@ class Shell(Enum):
             return self._command(
                 constraint, crm="crm configure delete {}", pcs="pcs constraint remove {}", tools=""
             )
-        # XPath has no escape for a quotation mark.
+        # XPath has no escape for a quotation mark, so an ID that contains one is assembled with concat().
         parts = [f'"{part}"' for part in constraint.split('"')]
         text = "concat(" + """, '"', """.join(parts) + ")" if parts[1:] else parts[0]
         return sh("cibadmin --delete --xpath {}", f"//constraints/*[@id={text}]")
@@ -255,7 +255,9 @@ def shell_of(identity: Identity | Unknown) -> Shell:
     if isinstance(identity, Unknown):
         return Shell.CRM
     default = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
-    pcs = default is Shell.PCS if identity.pcs is None else identity.pcs
+    # Facts saved by an older hadoctor do not say whether pcs is installed. It is then assumed where it is
+    # the default.
+    has_pcs = default is Shell.PCS if identity.pcs is None else identity.pcs
     if identity.crmsh is None:
-        return Shell.PCS if pcs else Shell.NONE
+        return Shell.PCS if has_pcs else Shell.NONE
     return default if identity.pcs else Shell.CRM

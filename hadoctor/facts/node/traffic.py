@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 CLOSED, PROHIBITED, UNREACHABLE, LOOP = "closed", "prohibited", "unreachable", "loop"
+"""The values of `Refusal.kind`."""
 
 
 class Flow(NamedTuple):
@@ -69,6 +70,8 @@ class Exchange(NamedTuple):
 
 
 class Traffic(NamedTuple):
+    """A capture, with what knet and the kernel counted during it."""
+
     capture: Capture = Capture()
     exchanges: tuple[Exchange, ...] = ()
     counters: Mapping[str, int] = {}
