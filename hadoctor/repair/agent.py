@@ -19,7 +19,7 @@ from hadoctor.collect.probe.system import (
     find_program,
     run_program,
 )
-from hadoctor.collect.remote.agent import questions as probes
+from hadoctor.collect.remote.agent import questions
 from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
 from hadoctor.repair import disk
@@ -53,9 +53,9 @@ class Node:
 
     def __init__(self, journal: Journal) -> None:
         self.journal = journal
-        self._held: ExitStack | None = None
-        self._results: Queue[Result] = Queue()
-        self._verdicts: Queue[str | None] = Queue()
+        self._held: ExitStack | None = None  # the journal's lock
+        self._results: Queue[Result] = Queue()  # from the repair's thread
+        self._verdicts: Queue[str | None] = Queue()  # to that thread; "" keeps the repair
         self._waiting = False
         self._busy = threading.Lock()
 
@@ -116,7 +116,7 @@ class Node:
         entry = self.journal.get(identity)
         records = reversed(entry.records) if entry else ()
         commands = (record.undo for record in records if isinstance(record, RunRecord))
-        masks = Masks(())
+        masks = Masks(())  # hides secrets by their names, without the passwords of a CIB
         return [tuple(masks.text(word.encode()).decode() for word in words) for words in commands]
 
     def undo(self, identity: str) -> Result:
@@ -187,7 +187,7 @@ _writing = threading.Lock()
 
 
 def execute(command: list[str], limit: float) -> None:
-    """Runs a command or raises RefusedError. `actions.violations` limits what hadoctor sends."""
+    """Runs a command or raises RefusedError. `rollout.actions.violations` limits what hadoctor sends."""
     program = find_program(command[0])
     proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
     if isinstance(proc, Unknown):
@@ -209,6 +209,7 @@ def disarm(name: str) -> None:
 
 
 def arm_start(units: list[str], members: int) -> None:
+    """Starts the fallback service that starts `units` again if hadoctor is gone; see `store._SCRIPT`."""
     disarm(store.START_UNIT)
     execute([*_SERVICE, f"--unit={store.START_UNIT}", *store.starting(units, members)], TIMEOUT)
 
@@ -250,14 +251,14 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
 
 
 def processes(names: list[str]) -> Any:
-    """Returns a fresh list of daemons (their arguments have no secrets); the probes' list is from login."""
+    """Lists these processes anew, as the probes cache their list. Daemons have no secrets in arguments."""
     return ProcessList(add_process_details).named(names)
 
 
 def finish() -> None:
     # Never released: no file is changed while the process ends.
     _writing.acquire()
-    probes.finish()
+    questions.finish()
     _node.finish()
 
 
@@ -291,8 +292,9 @@ _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, che
 _STEPS += [_store.records, _store.untouched, *map(_whole, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_node.lock, _node.listing, _node.begin, _node.install]
 _REPAIRS += [_node.decide, _node.undo_commands, _node.undo]
+# The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
-    **probes.QUESTIONS,
+    **questions.QUESTIONS,
     **{function.__name__: function for function in (*_REPAIRS, processes)},
     **{f"rollout {function.__name__}": _answered(function) for function in _STEPS},
 }

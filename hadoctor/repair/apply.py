@@ -53,12 +53,12 @@ def apply(
         entry = journal.begin(repair)
     except RefusedError as error:
         return ApplyResult(None, str(error))
-    deadman = RollbackTimer(entry.identity, journal, timer)
+    rollback_timer = RollbackTimer(entry.identity, journal, timer)
     with DeferSignals() as signals:
         try:
             try:
                 if repair.cuts_off:
-                    deadman.start(within)
+                    rollback_timer.start(within)
                 entry = _run_steps(journal, repair, entry, signals)
                 why = verify()
                 failed = bool(why)
@@ -76,7 +76,7 @@ def apply(
             raise
         finally:
             # Only now: if this process is killed during the rollback, the timer finishes it.
-            deadman.stop()
+            rollback_timer.stop()
 
 
 def _run_steps(
@@ -246,7 +246,7 @@ def install_repair(order: InstallOrder, data: bytes) -> Repair:
         raise RefusedError(f"the file from {order.origin.node} is not the one that was compared")
     access = Access(order.mode, str(os.geteuid()), str(os.getegid()))
     write = WriteFile(order.path, before, data, access, order.check)
-    if file is None or order.mode & 0o077:
+    if file is None or order.mode & 0o077:  # the file is new, or public like corosync.conf
         return Repair(order.title, (), (write,))
     state = file.state
     old = Access(stat.S_IMODE(state.st_mode), str(state.st_uid), str(state.st_gid))

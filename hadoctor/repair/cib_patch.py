@@ -278,11 +278,11 @@ def _delete_command(element: ET.Element, root: ET.Element, path: str, shell: She
 
 
 def _set_nvpair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
-    """Returns the command to set or delete (None) a value at `path`; empty if it might hit another set."""
+    """Returns the command to set a value in the set at `path` (None deletes); empty if it is ambiguous."""
     (pairs,), (owner,) = root.findall(path), root.findall(f"{path}/..")
     same = [pair for pair in pairs if pair.get("name") == name]
-    plain = all(pair.tag == "nvpair" for pair in pairs) and len(same) <= 1
-    if not plain or len(owner.findall(pairs.tag)) > 1 or value == "":
+    simple = all(pair.tag == "nvpair" for pair in pairs) and len(same) <= 1
+    if not simple or len(owner.findall(pairs.tag)) > 1 or value == "":
         return ""
     if pairs.get("id") == "cib-bootstrap-options":
         return shell.delete_property(name) if value is None else shell.set_property(name, value)
@@ -325,7 +325,7 @@ class CibPrediction(NamedTuple):
     lines: tuple[str, ...]
     """One line for each action; empty if nothing happens."""
     disruption: Disruption
-    touched: frozenset[str] = frozenset()
+    touched: frozenset[str] = frozenset()  # the resources that have an action
 
 
 def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibPrediction | str:
@@ -343,7 +343,7 @@ def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibP
 
 
 def _disruption(action: ClusterAction) -> Disruption:
-    if not action.resource:
+    if not action.resource:  # an action on a node, such as fencing
         return Disruption.FENCE_RISK
     return Disruption.RESTART if action.task.lower().split()[0] in _NO_STOP else Disruption.FAILOVER
 

@@ -27,7 +27,7 @@ class RefusedError(Exception):
 class ExistingFile(NamedTuple):
     data: bytes
     state: os.stat_result
-    attributes: dict[str, str]
+    attributes: dict[str, str]  # extended attributes, in base64
 
     @property
     def digest(self) -> str:
@@ -50,7 +50,7 @@ class FileAttributes(NamedTuple):
     mode: int
     owner: int
     group: int
-    attributes: Mapping[str, str] = MappingProxyType({})
+    attributes: Mapping[str, str] = MappingProxyType({})  # extended, in base64
     modified: int | None = None
     """Nanoseconds since the epoch; None: now."""
 
@@ -202,7 +202,7 @@ def set_access(path: str, wanted: tuple[int, int, int], known: list[tuple[int, i
     with open_path(path) as handle:
         if _access(handle) not in known:
             raise RefusedError(f"{path}: its owner or mode has changed")
-        # On a read-only file system there is nothing to undo either.
+        # Write nothing if it is right: on a read-only file system, the undo of a failed step would fail too.
         if _access(handle) == wanted:
             return
         with os_errors(path):

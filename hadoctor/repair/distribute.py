@@ -13,7 +13,7 @@ from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node import running as drift
+from hadoctor.facts.node import running
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState, Proxmox
 from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.network import Sockets
@@ -69,13 +69,13 @@ def choose_version(versions: Sequence[Version], unseen: int, *, proven: bool) ->
         return NoChoice("no node has a usable version")
     best = max(usable, key=lambda version: (len(version.nodes), bool(version.running)))
     rivals = [version for version in usable if version is not best]
-    running = [rival for rival in rivals if rival.running]
-    if running and not best.running:
+    running_rivals = [rival for rival in rivals if rival.running]
+    if running_rivals and not best.running:
         return NoChoice(
             f"more nodes have the version of {best.names}, but the cluster runs with that of"
-            f" {running[0].names}"
+            f" {running_rivals[0].names}"
         )
-    decisive = proven and best.running and not running
+    decisive = proven and best.running and not running_rivals
     if not decisive and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unseen:
         hidden = ", and not all nodes could be compared" if unseen else ""
         return NoChoice(f"no version has a majority{hidden}")
@@ -123,12 +123,12 @@ class LiveHost(NamedTuple):
         fact: object = self.facts.get(kind)
         return isinstance(fact, Unknown) and fact.kind is Missing.NO_FILE
 
-    def drift(self, conf: CorosyncFile | None) -> tuple[drift.Difference, ...] | None:
+    def drift(self, conf: CorosyncFile | None) -> tuple[running.Difference, ...] | None:
         """Returns how the running corosync differs from a file, or None if they cannot be compared."""
-        running = self.facts.get(RunningMap)
-        if isinstance(running, Unknown) or not isinstance(conf, Corosync):
+        cmap = self.facts.get(RunningMap)
+        if isinstance(cmap, Unknown) or not isinstance(conf, Corosync):
             return None
-        return drift.differences(conf, running, self.facts.get(Sockets))
+        return running.differences(conf, cmap, self.facts.get(Sockets))
 
     def runs_with(self, conf: CorosyncFile) -> bool:
         diffs = self.drift(conf)
@@ -137,11 +137,11 @@ class LiveHost(NamedTuple):
 
 def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
     """Returns the versions of corosync.conf. Comments, order and logging do not make a new version."""
-    groups: dict[CorosyncFile, list[str]] = {}
+    nodes_by_conf: dict[CorosyncFile, list[str]] = {}
     for host in hosts:
         if (conf := host.conf) is not None:
-            first = next((other for other in groups if _is_equivalent(conf, other)), conf)
-            groups.setdefault(first, []).append(host.name)
+            first = next((other for other in nodes_by_conf if _is_equivalent(conf, other)), conf)
+            nodes_by_conf.setdefault(first, []).append(host.name)
     return tuple(
         Version(
             tuple(names),
@@ -149,7 +149,7 @@ def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
             _config_version(conf),
             _defect(conf),
         )
-        for conf, names in groups.items()
+        for conf, names in nodes_by_conf.items()
     )
 
 
@@ -164,7 +164,7 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
         for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
             assert isinstance(interfaces, Interfaces)
             ip = parse(entry.text)
-            # An interface that is down, or has lost its address, is not the fault of the file.
+            # Only another address in the same network counts: a missing one is not the file's fault.
             if isinstance(ip, Literal) and interfaces.near(ip) and not interfaces.own(ip):
                 return version._replace(defect=f"{node.label} does not have the address {ip}")
     return version
@@ -203,7 +203,7 @@ def _defect(conf: CorosyncFile) -> str:
         return f"corosync rejects it: {why}"
     if not isinstance(conf, Corosync):
         return "its braces do not match"
-    # Like the file of Debian's package, with which a reinstalled node has quorum on its own.
+    # Debian's sample file lists one node, so a reinstalled node has quorum on its own with it.
     return "it lists only one node" if len(conf.nodes) == 1 else ""
 
 
@@ -374,11 +374,11 @@ class Proposal(NamedTuple):
     file: str
     code: str
     versions: tuple[Version, ...]
-    missing: tuple[str, ...]
+    missing: tuple[str, ...]  # the nodes that lack the file
     choice: Winner | NoChoice
     transfers: tuple[Transfer, ...] = ()
     manual: tuple[ManualTransfer, ...] = ()
-    unfit: tuple[Excluded, ...] = ()
+    unfit: tuple[Excluded, ...] = ()  # the nodes that must not get the file
     alternatives: tuple[tuple[Transfer, ...], ...] = ()
     """Without a choice: the transfers for each version that may be correct."""
 
@@ -422,8 +422,8 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
         return Proposal(file.name, file.code, versions, missing, NoChoice(why))
     compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
-    # corosync does not reveal its key, and the file may have changed since it was read.
     unseen = max((len(hosts), *listed)) - len(compared)
+    # A key is never `proven`: corosync does not reveal it, and its file may have changed since the start.
     choice = choose_version(versions, unseen, proven=file is _CONF)
     if isinstance(choice, NoChoice) and file is _CONF and everywhere:
         checked = tuple(check_addresses(version, hosts) for version in versions)

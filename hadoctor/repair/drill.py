@@ -59,10 +59,10 @@ class DrillPreview(NamedTuple):
     down: tuple[DownResource, ...] = ()
     busy: bool = False
     """The cluster already has pending actions; nothing else is known then."""
-    settles: bool = True
+    settles: bool = True  # whether the cluster comes to rest after the standby
 
     def same(self, other: DrillPreview) -> bool:
-        return self[2:] == other[2:]
+        return self[2:] == other[2:]  # all but `program` and `before`
 
 
 def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> DrillPreview:
@@ -145,11 +145,11 @@ def quorum_objections(quorum: QuorumState | Unknown) -> Iterator[str]:
         yield f"there is no quorum: {quorum.total} of {quorum.expected} votes"
 
 
-def preview_objections(preview: DrillPreview) -> Iterator[str]:
+def preview_objections(prediction: DrillPreview) -> Iterator[str]:
     """Yields the objections in the scheduler's prediction, except resources that would be down."""
-    if preview.busy:
+    if prediction.busy:
         yield "the cluster is still busy"
-    if not preview.settles:
+    if not prediction.settles:
         yield "the cluster would not settle"
 
 
@@ -208,7 +208,7 @@ class Arrival(NamedTuple):
 
 
 class SettledState(NamedTuple):
-    seconds: float
+    seconds: float  # from the change until the cluster was idle
     cluster: ClusterState
     arrivals: dict[Arrival, float]
     """When each resource was first seen on a node, in seconds from the change."""
@@ -269,7 +269,7 @@ def check_members(before: ClusterState, polled: PacemakerStatus, node: str) -> N
     """Raises RefusedError if the cluster has lost quorum or a node since `before`."""
     if polled.cluster.dc and not polled.cluster.quorate:
         raise RefusedError("the cluster has lost quorum")
-    known = {node.name: node for node in before.nodes}
+    known = {member.name: member for member in before.nodes}
     for new in polled.cluster.nodes:
         old = known.get(new.name)
         why = fault_of(new._replace(standby=new.standby and new.name != node))
@@ -396,7 +396,7 @@ class _Drill:
         self.outcome = DrillOutcome(plan.node)
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
-        self._spans: list[tuple[float, float]] = []
+        self._spans: list[tuple[float, float]] = []  # start and end of each phase
         self._away: SettledState | None = None
 
     def run(self, signals: DeferSignals) -> DrillOutcome:
@@ -417,7 +417,7 @@ class _Drill:
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
             self.notify(f"aborted: {abort}")
-            # After an abort, the whole time counts as the return phase.
+            # The standby gets an empty span, so that `_gaps` counts all silence as the return phase.
             self._spans = [(start, start)]
         self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, broken=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
@@ -462,20 +462,20 @@ class _Drill:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
         self._spans.append((self._spans[0][0] if broken else start, back.ended))
-        leg = self._phase(back, before)
+        phase = self._phase(back, before)
         elsewhere = find_moves(self.before.cluster, back.cluster, self.plan.pacemaker)
-        self.outcome = self.outcome._replace(back=leg, elsewhere=elsewhere)
+        self.outcome = self.outcome._replace(back=phase, elsewhere=elsewhere)
 
     def _phase(self, settled: SettledState, cluster: ClusterState) -> DrillPhase:
         pacemaker = self.plan.pacemaker
         moved = find_moves(cluster, settled.cluster, pacemaker)
-        trips = {move: settled.move_duration(move, pacemaker) for move in moved}
+        move_times = {move: settled.move_duration(move, pacemaker) for move in moved}
         gone = find_stopped(self.before.cluster, settled.cluster, pacemaker)
         missing = explain_stopped(gone, settled.cluster, pacemaker)
         failures = tuple(
             failure for failure in settled.cluster.failures if failure not in cluster.failures
         )
-        return DrillPhase(settled.seconds, trips, missing, failures)
+        return DrillPhase(settled.seconds, move_times, missing, failures)
 
     def _gaps(self) -> Iterator[Gap]:
         before = address_holders(self.plan.addresses, self.before.cluster)
@@ -505,12 +505,12 @@ class _Drill:
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
         allowed = {expected.resource for expected in self.plan.expected.down}
-        legs = {"during the test": self.outcome.away, "at the end": self.outcome.back}
-        for when, leg in ((when, leg) for when, leg in legs.items() if leg):
-            for missing in leg.down:
-                if leg is self.outcome.back or missing.resource not in allowed:
+        phases = {"during the test": self.outcome.away, "at the end": self.outcome.back}
+        for when, phase in ((when, phase) for when, phase in phases.items() if phase):
+            for missing in phase.down:
+                if phase is self.outcome.back or missing.resource not in allowed:
                     yield f"'{missing.resource}' is down {when}: {missing.why}"
-            for failure in leg.failures:
+            for failure in phase.failures:
                 reason = failure.reason or failure.meaning
                 where = f"'{failure.resource}' on '{failure.node}'"
                 yield f"the {failure.task} of {where} has failed: {reason}"

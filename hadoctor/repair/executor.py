@@ -58,7 +58,7 @@ TIMEOUT = 15.0
 class Executor:
     def __init__(self, journal: Journal, identity: str) -> None:
         self.journal, self.identity = journal, identity
-        self.temporary = f".hadoctor-{identity}"
+        self.temporary = f".hadoctor-{identity}"  # the name under which a new file is written
 
     def prepare(self, step: Step, number: int) -> Record:
         """Returns the undo record of a step before it runs. Raises RefusedError if not as planned."""
@@ -230,7 +230,7 @@ class Executor:
         # After the command, restore the exact contents of files that nobody has changed since.
         intact = [old for old in record.touched if record.ended and _digest(old.path) == old.after]
         links = disk.find_links(record.folders)
-        certain = record.harmless or not record.done
+        certain = record.harmless or not record.done  # the undo needs no test
         # Links are restored one by one, so the command may fail: a unit that was disabled by its alias no
         # longer has this name.
         by_links = record.ended and bool(record.folders)
@@ -285,7 +285,7 @@ def _digest(path: str) -> str | None:
     try:
         file = disk.read_file(path)
     except RefusedError:
-        return ""
+        return ""  # unreadable: equal to no digest, nor to a missing file
     return file and file.digest
 
 
@@ -363,7 +363,7 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
         executor.check_undo(record)
     entry = _try_save(journal, entry._replace(state=EntryState.UNDOING, why=why))
     to_retry = _try_undo(executor, reversed(entry.records))
-    # A stopped service may only start again under a name that the next record restores.
+    # Retry: a service may only start under an alias that a record undone later has restored.
     failed = _try_undo(executor, (record for record, _ in to_retry))
     reversibility = current_reversibility(entry.records)
     leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting))

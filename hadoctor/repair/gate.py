@@ -57,8 +57,7 @@ from hadoctor.repair.rollout.actions import (
     violations,
 )
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, fault_of, poll
-from hadoctor.repair.step import Argv, CuredSymptom, Repair
-from hadoctor.repair.step import Run as Command
+from hadoctor.repair.step import Argv, CuredSymptom, Repair, Run
 from hadoctor.scheduler import status as cib_status
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import ThingKind, port
@@ -72,7 +71,7 @@ _FATAL = frozenset({LossKind.MEMBER})
 
 
 def narrow_rollout(rollout: Rollout, reached: Collection[str]) -> Rollout:
-    """Drops the unreachable nodes that a rollout does not name, if it only runs commands."""
+    """Drops the unreachable nodes that no action names, if the rollout only checks and runs commands."""
     named: set[str] = set()
     for action in rollout.actions:
         if not isinstance(action, (Require, Expect, Execute)):
@@ -122,7 +121,7 @@ class Gate:
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
-        refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())
+        refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())  # an undo may cut a link
         dangers = (*state_objections(tasks, self._access, self.status), *_harm(prediction, refused))
         return prediction._replace(
             lines=prediction.lines or (NOTHING_MOVES,) * bool(self.status.running(PACEMAKER)),
@@ -147,6 +146,7 @@ class Gate:
             simulation.end_maintenance()
             simulation.tasks(run.remaining)
 
+        # The run's ID is only passed for an undo; otherwise the product is the empty string.
         return self._simulate(follow, (), run.identity * (run.state is RunState.UNDOING))
 
     def drill(self, uname: str) -> Prediction:
@@ -157,7 +157,7 @@ class Gate:
         return self._simulate(Simulation.end_maintenance, ())
 
     def repair(self, node: str, repair: Repair) -> Prediction:
-        commands = [step.do for step in repair.steps if isinstance(step, Command)]
+        commands = [step.do for step in repair.steps if isinstance(step, Run)]
         if not opens_links(repair.cures) and not any(map(_changes_cib, commands)):
             return Prediction()
 
@@ -169,7 +169,7 @@ class Gate:
                     simulation.join(name)
 
         prediction = self._simulate(follow, {*_FATAL, LossKind.FENCING, LossKind.TICKET})
-        # A cluster that is about to fence a node for its closed firewall needs this repair most.
+        # Opening a firewall is never refused: a node that is about to be fenced for it needs that most.
         return prediction._replace(objections=()) if opens_links(repair.cures) else prediction
 
     def undo(
@@ -183,6 +183,7 @@ class Gate:
 
         def follow(simulation: Simulation) -> None:
             if blocked:
+                # A finding that names no link is about all of them, which `cut` takes as an empty collection.
                 simulation.membership.cut(node, set().union(*links) if all(links) else ())
             if any(_QNETD in symptom.about for symptom in cures):
                 simulation.membership.lose_device(node)
@@ -241,6 +242,7 @@ def _changes_cib(command: Argv) -> bool:
 
 
 def _harm(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
+    """Yields an objection if a loss of a `refused` kind remains at the end of the change."""
     if texts := describe_losses(loss for loss in prediction.lasting if loss.kind in refused):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
 
@@ -313,7 +315,7 @@ def state_objections(
         yield from watchdog_objections(access, status, action)
         yield from _transients(action, access, status)
     unmanaged = [task for task in all_tasks(tasks) if isinstance(task.action, InMaintenance)]
-    frozen = {task.number for task in all_tasks(unmanaged)}
+    frozen = {task.number for task in all_tasks(unmanaged)}  # run in maintenance mode
     for task in all_tasks(tasks):
         if isinstance(task.action, (Start, WhileStopped)):
             yield from start_objections(status, task.action)
@@ -397,7 +399,7 @@ def watchdog_objections(
             dumps = [
                 run_checked(access.world(name), "sbd", "-d", dev, "dump") for dev in node.disks
             ]
-            if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):
+            if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):  # no majority
                 yield f"the watchdog would reset {name} when it is alone: it cannot read its SBD disks"
 
 

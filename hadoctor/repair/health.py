@@ -57,7 +57,7 @@ class LiveLoss(NamedTuple):
     """A way in which the cluster is worse than before."""
 
     kind: LossKind
-    subject: str
+    subject: str  # the node, link, resource or ticket; empty for the whole cluster
     text: str
 
 
@@ -70,7 +70,7 @@ class Approval(NamedTuple):
     def covers(self, loss: LiveLoss) -> bool:
         if loss.kind is LossKind.MOVE and self.disruption >= Disruption.FAILOVER:
             return True
-        return any(loss[:2] == shown[:2] for shown in self.losses)
+        return any(loss[:2] == shown[:2] for shown in self.losses)  # same kind and subject
 
 
 class NodeHealth(NamedTuple):
@@ -98,13 +98,13 @@ class Health(NamedTuple):
     """None if Pacemaker answers nowhere."""
 
 
-def read_health(access: NodeAccess, status: ClusterStatus) -> Health:
-    return Health(node_health(access, status), resource_health(access, status))
+def read_health(access: NodeAccess, polled: ClusterStatus) -> Health:
+    return Health(node_health(access, polled), resource_health(access, polled))
 
 
-def node_health(access: NodeAccess, status: ClusterStatus) -> dict[str, NodeHealth]:
+def node_health(access: NodeAccess, polled: ClusterStatus) -> dict[str, NodeHealth]:
     nodes = {}
-    for name, node in status.nodes.items():
+    for name, node in polled.nodes.items():
         knet = link_states(access.world(name)) if COROSYNC in node.running else Unknown("")
         links = () if isinstance(knet, Unknown) else knet.links
         connected = {(link.nodeid, link.link): link.connected for link in links}
@@ -112,8 +112,8 @@ def node_health(access: NodeAccess, status: ClusterStatus) -> dict[str, NodeHeal
     return nodes
 
 
-def resource_health(access: NodeAccess, status: ClusterStatus) -> ResourceHealth | Unknown | None:
-    answer = status.pacemaker()
+def resource_health(access: NodeAccess, polled: ClusterStatus) -> ResourceHealth | Unknown | None:
+    answer = polled.pacemaker()
     if answer is None:
         return None
     name, cluster = answer[0], answer[1].cluster
@@ -123,7 +123,7 @@ def resource_health(access: NodeAccess, status: ClusterStatus) -> ResourceHealth
     pacemaker = pacemaker_of(Text("cib.xml", cib), access.targets[name])
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
-    worlds = {status.uname(member): access.world(member) for member in status.partition(name)}
+    worlds = {polled.uname(member): access.world(member) for member in polled.partition(name)}
     return ResourceHealth(cluster, cib, pacemaker, unfit_replicas(pacemaker, cluster, worlds))
 
 
@@ -186,15 +186,15 @@ def resource_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
     for node in sorted(_fenceable_nodes(before) - _fenceable_nodes(after)):
         if any(state.name == node for state in new.nodes):
             yield LiveLoss(LossKind.FENCING, node, f"{node} cannot be fenced")
-    known = {failure[:3] for failure in old.failures}
+    known = {failure[:3] for failure in old.failures}  # resource, task and node
     for resource, task, node in sorted({failure[:3] for failure in new.failures} - known):
         yield LiveLoss(LossKind.FAILURE, resource, f"the {task} of {resource} on {node} has failed")
     for subject, text in sorted(_pauses(new).items() - _pauses(old).items()):
         yield LiveLoss(LossKind.PAUSE, subject, text)
 
 
-def describe_losses(losses: Iterable[LiveLoss]) -> list[str]:
-    texts = {loss.text: loss for loss in losses}
+def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:
+    texts = {loss.text: loss for loss in all_losses}
     down = [loss.subject for loss in texts.values() if loss.kind is LossKind.OUTAGE]
     others = [text for text, loss in texts.items() if loss.kind is not LossKind.OUTAGE]
     return [f"OUTAGE of {listed(down, len(down))}"] * bool(down) + others
@@ -218,6 +218,7 @@ def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     for primitive in state.pacemaker.primitives:
         for node in state.cluster.sure if primitive.clone and primitive.clone.promotable else ():
             score = status.attributes(state.cib, node).get(score_attribute(primitive.id), VETO)
+            # The agent forbids a promotion with a negative score, or by setting none.
             if not score.startswith("-") and (primitive.id, node) not in state.unfit:
                 nodes.setdefault(primitive.id, set()).add(node)
     return nodes
@@ -254,10 +255,10 @@ class Baseline:
 
         def obstacle() -> str:
             nonlocal busy
-            status = poll(self._access, self._health.nodes)
-            lost = losses(self._health, read_health(self._access, status))
+            polled = poll(self._access, self._health.nodes)
+            lost = losses(self._health, read_health(self._access, polled))
             worse[:] = [loss for loss in lost if not accepted.covers(loss)]
-            busy = status.in_transition
+            busy = polled.in_transition
             reacting = "the cluster is busy" * (busy and bool(accepted.disruption))
             return next((loss.text for loss in worse if loss.kind not in _PERMANENT), reacting)
 

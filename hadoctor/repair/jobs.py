@@ -46,7 +46,7 @@ from hadoctor.target import Targets
 
 _CLUSTER_WIDE = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
 SELECTED_WITH = {"FEN008": "RES022"}
-"""Without RES022, no stopped resource is started, not even a fence device."""
+"""Codes that --select needs too: a stopped fence device (FEN008) is only started with RES022."""
 _WARNING = "Do not follow these steps until the reason above is resolved."
 
 
@@ -212,9 +212,9 @@ def _cluster_job(
     other jobs, and only then is it clear whether it is safe."""
     for rollout in procedure.rollouts:
         prediction = judge(rollout)
-        other = _with_standby(rollout) if prediction.applies and prediction.objections else None
-        if other and not judge(other).objections:
-            rollout, prediction = other, judge(other)
+        rolling = _with_standby(rollout) if prediction.applies and prediction.objections else None
+        if rolling and not judge(rolling).objections:
+            rollout, prediction = rolling, judge(rolling)
         if later and prediction.objections:
             prediction = Prediction(("nothing yet, as that depends on the changes above",))
         if not prediction.objections:

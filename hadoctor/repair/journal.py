@@ -50,7 +50,7 @@ class JournalEntry(NamedTuple):
     state: EntryState
     records: tuple[Record, ...] = ()
     """The records of the steps that were started; the last step may be incomplete."""
-    why: str = ""
+    why: str = ""  # why it was undone, or is stuck
     failed: bool = False
     """Whether it did not help, or one of its steps failed."""
 

@@ -179,7 +179,7 @@ def _who_set(intent: Intent, changes: Changes | Unknown) -> str:
 class _Rank(NamedTuple):
     waits: bool
     """Whether the finding can wait, as it is only about the configuration or the past."""
-    place: int
+    place: int  # the position of its cause in the report
     chosen: bool = False
     """Whether the setting is probably intentional, and not the most urgent error either."""
 
@@ -198,7 +198,7 @@ def sort_by_urgency(planned: Plan, report: Report, *, selected: bool = False) ->
         chosen = chosen and group[0].code not in outdated
         for finding in group:
             ranks.setdefault((finding.code, finding.finding.about), _Rank(waits, place, chosen))
-    broken = any(not rank.waits for rank in ranks.values())
+    broken = any(not urgency.waits for urgency in ranks.values())
 
     def rank(item: Repair | Procedure) -> _Rank:
         last = _Rank(False, len(ranks))
@@ -233,7 +233,6 @@ _AFTERMATH = 5.0
 
 
 def defer_failed_here(planned: Plan, journal: Journal) -> Plan:
-    """Applies `defer_failed` to the plan for this node, with the local journal."""
     with contextlib.suppress(RefusedError):  # an ordinary user may see the plan, too
         return defer_failed(planned, list_entries(journal), Machine())
     return planned
@@ -264,10 +263,10 @@ def _retry_procedure(repair: Repair, entry: JournalEntry) -> Procedure:
 def unchanged_since_failed_start(world: World, name: str) -> bool:
     """Returns whether a service's last start failed, whoever started it, and nothing has changed since."""
     unit = f"{name}.service"
-    shown = show_units(world, [unit], _START_TIMES)
-    if isinstance(shown, Unknown) or unit not in shown:
+    properties = show_units(world, [unit], _START_TIMES)
+    if isinstance(properties, Unknown) or unit not in properties:
         return False
-    tried, active = (int(shown[unit].get(key) or 0) / 1e6 for key in _START_TIMES)
+    tried, active = (int(properties[unit].get(key) or 0) / 1e6 for key in _START_TIMES)
     if tried <= active:
         return False
     origin = world.on_node(monotonic_origin)
@@ -275,5 +274,6 @@ def unchanged_since_failed_start(world: World, name: str) -> bool:
 
 
 def _is_unchanged(world: World, moment: float, aftermath: float) -> bool:
-    """Returns True unless a change since `moment` is certain: a failed repair needs a reason to rerun."""
+    """Returns True unless a reboot or a change in CONFIG_FOLDERS since `moment` is certain: a failed
+    repair needs a reason to rerun."""
     return world.on_node(changed_since, CONFIG_FOLDERS, moment, aftermath) is not True

@@ -88,11 +88,11 @@ def file_version(world: World, path: str, copy: str = "") -> object:
 
 
 def find_source(
-    action: Install, sources: Iterable[str], access: NodeAccess, status: ClusterStatus
+    action: Install, sources: Iterable[str], access: NodeAccess, polled: ClusterStatus
 ) -> str | None:
     """Returns the first source on which corosync runs, and whose file is different."""
     current = {file_version(access.world(name), action.path) for name in action.nodes}
-    for name in (name for name in sources if name in status.running(COROSYNC)):
+    for name in (name for name in sources if name in polled.running(COROSYNC)):
         version = file_version(access.world(name), action.path)
         if version is not None and {version} != current:
             return name
@@ -104,17 +104,17 @@ class QuorumModel:
 
     last_man_standing and auto_tie_breaker only ever help, and are not relied on."""
 
-    def __init__(self, access: NodeAccess, status: ClusterStatus) -> None:
-        self._access, self._status = access, status
-        self.before = node_health(access, status)
+    def __init__(self, access: NodeAccess, polled: ClusterStatus) -> None:
+        self._access, self._status = access, polled
+        self.before = node_health(access, polled)
         self.nodes = dict(self.before)
-        self.partitions = {name: status.partition(name) for name in status.nodes}
+        self.partitions = {name: polled.partition(name) for name in polled.nodes}
         self.files: dict[tuple[str, str], object] = {}
         """By node and path: the files that will have changed."""
         self._loaded: dict[str, Corosync] = {}
         self._votes = {
             name: _vote_count(node.quorum)
-            for name, node in status.nodes.items()
+            for name, node in polled.nodes.items()
             if isinstance(node.quorum, QuorumState)
         }
 
@@ -131,7 +131,7 @@ class QuorumModel:
                 yield f"cannot check quorum on {name}: {node.quorum.why}"
         for name, partition in self.partitions.items():
             remaining = frozenset() if name in names else partition.difference(names)
-            # A member that we cannot name may be one whose corosync hangs, and is about to stop.
+            # `members` also counts nodes whose corosync hangs, which `partition` lacks. They may stop too.
             if len(remaining) < self.nodes[name].members:
                 had_quorum = self.nodes[name].quorate
                 self._assign(name, remaining)
@@ -195,7 +195,7 @@ class QuorumModel:
             self._recount(self.partitions[name])
 
     def cut(self, name: str, links: Collection[int]) -> None:
-        """Takes these links of a node down; all of them if `links` is empty."""
+        """Takes these links of a node down; all if `links` is empty. A key below is (node ID, link)."""
         node, partition = self.nodes[name], self.partitions[name]
         states = {key: up and bool(links) and key[1] not in links for key, up in node.links.items()}
         self.nodes[name] = node._replace(links=states)
@@ -262,21 +262,22 @@ class QuorumModel:
         new, old = self._loaded[name], self._loaded.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
-            # A quorate node has much to lose, and nothing shows that its restart brings others back.
+            # `name` has quorum without `other`, and keeps its settings: a restart would not join them.
             if not were_together and self.before[name].quorate and self._runs_with(name, new):
                 return False
             old = self._running_conf(other, new)
         if old is None:
             return False
         for edit in find_changes(old, new):
-            unlisted = edit.key == NODE_PATH and edit.node in (name, other)
-            if unlisted or (edit.needs is Needs.FULL_STOP and not edit.by_name):
+            affects_either = edit.key == NODE_PATH and edit.node in (name, other)
+            if affects_either or (edit.needs is Needs.FULL_STOP and not edit.by_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
         if new.crypto.on and self._file(name, key) != self._file(other, key):
             return False
         links, peer = self.before[name].links, self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
+        # They join, unless `other` keeps running and all links that they still share are known to be down.
         return any(known) or not (were_together and known) or other in self._loaded
 
     def _connect(self, name: str, other: str) -> None:
@@ -314,6 +315,7 @@ def has_two_node(state: QuorumState | Unknown) -> bool:
 
 def _vote_count(state: QuorumState) -> NodeVotes:
     local = [voter for voter in state.voters if voter.nodeid == state.nodeid]
+    # The quorum device is the voter with node ID 0. It counts if it is alive (A) and votes (V).
     has_device = any({"A", "V"} <= set(voter.device.split(",")) for voter in local)
     device = sum(voter.votes for voter in state.voters if not voter.nodeid and has_device)
     return NodeVotes(sum(voter.votes for voter in local), device, state.quorum)
@@ -361,16 +363,16 @@ class Simulation:
     cannot answer. `undoing` is the ID of the run that the tasks undo."""
 
     def __init__(
-        self, access: NodeAccess, status: ClusterStatus, scheduler: Scheduler, undoing: str = ""
+        self, access: NodeAccess, polled: ClusterStatus, scheduler: Scheduler, undoing: str = ""
     ) -> None:
-        self._access, self._status, self._scheduler = access, status, scheduler
+        self._access, self._status, self._scheduler = access, polled, scheduler
         self._undoing = undoing
-        self.membership = QuorumModel(access, status)
-        answer = status.pacemaker()
-        self._main = status.partition(answer[0]) | {answer[0]} if answer else frozenset()
+        self.membership = QuorumModel(access, polled)
+        answer = polled.pacemaker()
+        self._main = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
         self.frozen = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
-        self._now: ResourceHealth | None = None
+        self._now: ResourceHealth | None = None  # the latest simulated state
         self._lines: list[str] = []
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
@@ -378,6 +380,7 @@ class Simulation:
 
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
+        # `_state` sets `_baseline` together with `_now`; both are missing if no resource was simulated.
         lasting = list(losses(Health(old, self._now and self._baseline), Health(nodes, self._now)))
         unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
         return Prediction(
@@ -496,7 +499,7 @@ class Simulation:
             self.standby(names, listed(nodes), everywhere=names == self._unames(self._main))
 
     def standby(self, names: list[str], label: str, *, everywhere: bool = False) -> None:
-        """Simulates a standby of the nodes with these Pacemaker names."""
+        """Simulates a standby of the nodes with these Pacemaker names. `everywhere`: no other remains."""
         if state := self._state():
             cib = state.cib
             for name in names:

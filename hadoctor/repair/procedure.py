@@ -46,7 +46,7 @@ class Procedure(NamedTuple):
     """Instructions for a human. Only `--fix-cluster` carries some of them out."""
 
     title: str
-    cures: tuple[CuredSymptom, ...]
+    cures: tuple[CuredSymptom, ...]  # the findings that it fixes
     why: str
     """Why it is not done automatically."""
     lines: tuple[str, ...]
@@ -163,7 +163,7 @@ T = TypeVar("T")
 class Context(NamedTuple):
     """The first argument of a planner. `world` reads the state of the machine that a step expects."""
 
-    findings: tuple[Reported, ...]
+    findings: tuple[Reported, ...]  # called `cures` where a repair fixes them
     """The findings to repair, with the codes that the planner is for; at least one."""
     related: tuple[Reported, ...]
     """All findings with these codes, even consequences and infos. Check them for reasons not to repair."""
@@ -231,10 +231,10 @@ def symptoms_of(findings: tuple[Reported, ...]) -> tuple[CuredSymptom, ...]:
 class PlanRule(NamedTuple):
     """A function that plans repairs, and the facts that it needs."""
 
-    codes: tuple[str, ...]
+    codes: tuple[str, ...]  # prefixes of the codes of rules or their groups
     make: Callable[..., Repairs]
-    needs: dict[str, type]
-    optional: frozenset[str]
+    needs: dict[str, type]  # the type of the fact for each parameter
+    optional: frozenset[str]  # the parameters that also accept Unknown
     upgrade: bool = False
     """Whether it gets the preparations for an upgrade instead of today's findings. It must only
     yield procedures, which `--fix` does not carry out."""

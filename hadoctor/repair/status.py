@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}
+"""The unit of each process, by its name, which the kernel cuts to 15 characters."""
 _NOT_RUNNING = Unknown("it is not running")
 T = TypeVar("T")
 
@@ -55,7 +56,7 @@ class NodeStatus(NamedTuple):
     """The units that have a process, and `SBD` and `DLM`."""
     quorum: QuorumState | Unknown = _NOT_RUNNING
     pacemaker: PacemakerStatus | Unknown = _NOT_RUNNING
-    disks: tuple[str, ...] = ()
+    disks: tuple[str, ...] = ()  # the SBD disks that sbd watches, from its process titles
 
     @property
     def nodeid(self) -> int:
@@ -219,7 +220,7 @@ def wait(
         if why and why not in announced and clock > start + NOTIFY_AFTER:
             announced.add(why)
             notify(f"waiting up to {since + limit - clock:.0f} s: {why}")
-        time.sleep(min(PAUSE + (clock - start) / 8, longest_pause))
+        time.sleep(min(PAUSE + (clock - start) / 8, longest_pause))  # longer as time passes
 
 
 def refuse(objections: Iterable[str]) -> None:
@@ -233,7 +234,6 @@ def why_busy(world: World, cluster: ClusterState) -> str:
 
 
 def is_reacting(repair: Repair, facts: Facts, world: World) -> bool:
-    """Returns whether the cluster is still reacting to a repair."""
     if repair.cuts_off and _is_disconnected(facts):
         return True
     return repair.disruption >= Disruption.RESTART and _is_pacemaker_busy(facts, world)

@@ -152,8 +152,6 @@ def check_command(check: Argv, path: str) -> Command:
 
 
 class SavedFile(NamedTuple):
-    """The state of a file before a repair."""
-
     digest: str
     mode: int
     owner: int
@@ -209,8 +207,8 @@ class RunRecord(NamedTuple):
     """The folders in which it changes links."""
     links: tuple[LinkRecord, ...] = ()
     """The links that it has changed; known only if `ended`."""
-    ended: bool = False
-    harmless: bool = False
+    ended: bool = False  # whether the command has succeeded
+    harmless: bool = False  # as in `Run`
 
 
 class NftRecord(NamedTuple):
@@ -226,7 +224,7 @@ Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
 _NOTHING_TO_UNDO = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
 """Commands that leave nothing to undo: one only waits, the other clears an old error in systemd."""
 _CLEANUP = "--cleanup"
-"""The option that clears failures. In repairs of older releases, its undo only removes a CIB mark."""
+"""The option that clears failures for good: an undo stored by older releases only removes a CIB mark."""
 
 
 class Reversibility(NamedTuple):

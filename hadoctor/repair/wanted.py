@@ -44,8 +44,8 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
 )
 
-_DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")
-_REJECTED_CODES = ("CLU025", "CLU029")
+_DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")  # a daemon is not running
+_REJECTED_CODES = ("CLU025", "CLU029")  # another port or key
 _OUTDATED_CODES = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED_CODES)
 _SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
 
@@ -66,7 +66,7 @@ class _NodeGroups(NamedTuple):
     """The main partition, with what each node needs to use the files; None if corosync does not say."""
     outside: dict[str, Needs | None]
     """The other nodes on which corosync runs, with what each needs."""
-    down: tuple[str, ...]
+    down: tuple[str, ...]  # the nodes on which corosync does not run
     samples: frozenset[str]
     """The nodes whose corosync is a cluster of its own, on the loopback address."""
 
@@ -89,36 +89,36 @@ def cluster_procedures(
     problems = [finding for finding in findings if finding.severity > Severity.INFO]
     causes = [cause for cause in problems if not cause.follows_from and cause.code in selected]
     planned = [*_plan_netmasks(causes, hosts), *_plan_key_copy(causes, hosts)]
-    if wanted := _group_nodes(transfers, hosts):
-        planned += _plan_activation(wanted, {copy.node for copy in transfers}, problems, selected)
-        planned += _plan_members(wanted, {copy.node for copy in transfers if not copy.is_key})
+    if groups := _group_nodes(transfers, hosts):
+        planned += _plan_activation(groups, {copy.node for copy in transfers}, problems, selected)
+        planned += _plan_members(groups, {copy.node for copy in transfers if not copy.is_key})
     planned += (*_plan_upgrade(causes, hosts), *_plan_watchdogs(causes, hosts))
     return [procedure for procedure in planned if procedure.rollouts]
 
 
 def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> Iterator[ManualStep]:
-    wanted = _group_nodes(transfers, hosts) if transfers else None
-    for name in dict.fromkeys(transfer.node for transfer in transfers) if wanted else ():
-        assert wanted is not None
-        text, action = _step_by_hand(wanted, name)
-        writer = ShellWriter(wanted.cluster._replace(local=name, complete=False))
+    groups = _group_nodes(transfers, hosts) if transfers else None
+    for name in dict.fromkeys(transfer.node for transfer in transfers) if groups else ():
+        assert groups is not None
+        text, action = _step_by_hand(groups, name)
+        writer = ShellWriter(groups.cluster._replace(local=name, complete=False))
         yield ManualStep(name, text, joined(" && ", writer.commands([action] if action else [])))
 
 
-def _step_by_hand(wanted: _NodeGroups, name: str) -> tuple[str, Action | None]:
-    needs, units = (wanted.members | wanted.outside).get(name), wanted.cluster.units
-    if name in wanted.down:
+def _step_by_hand(groups: _NodeGroups, name: str) -> tuple[str, Action | None]:
+    needs, units = (groups.members | groups.outside).get(name), groups.cluster.units
+    if name in groups.down:
         return "corosync is not running. Start it there:", Start((name,), units)
     if needs is None:
         return "corosync does not answer, so it may still use the old file.", None
-    if name in wanted.members and needs is Needs.NOTHING:
+    if name in groups.members and needs is Needs.NOTHING:
         return "no reload or restart is needed: corosync already runs with these files.", None
-    if name in wanted.members and needs is Needs.RELOAD:
+    if name in groups.members and needs is Needs.RELOAD:
         text = "corosync still runs with other settings. When all nodes have the file:"
         return text, Reload(name)
-    if name in wanted.members and wanted.full_stop:
+    if name in groups.members and groups.full_stop:
         return "corosync must be stopped on all nodes at once to use the new file.", None
-    risk = ", and the other nodes must have quorum without it" * (name in wanted.members)
+    risk = ", and the other nodes must have quorum without it" * (name in groups.members)
     text = f"corosync must be restarted there. Services on this node move or stop{risk}:"
     return text, WhileStopped((name,), units)
 
@@ -146,7 +146,7 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         for host in running
         if host is main or (len(joined_ids) > 1 and _cmap(host).joined == joined_ids)
     ]
-    # A node on its own, without quorum, has nothing to lose.
+    # A single node without quorum has nothing to lose, so it counts as `outside` and may be restarted.
     members = members if main and (main.quorate or members[1:]) else []
     cluster = ClusterContext.derived((main if main in members and main else source).facts)
     cluster = cluster._replace(
@@ -165,11 +165,11 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
 
 
 def _plan_activation(
-    wanted: _NodeGroups, copied: set[str], problems: list[Reported], selected: Collection[str]
+    groups: _NodeGroups, copied: set[str], problems: list[Reported], selected: Collection[str]
 ) -> Iterator[Procedure]:
     """Yields the procedures that make the daemons use the files. A member that only has outdated settings
     is left to the plan of its node, which can tell a mistake in the file from a change."""
-    cluster = wanted.cluster
+    cluster = groups.cluster
 
     def about(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
         return [item for item in problems if item.code in codes and {*item.on}.intersection(nodes)]
@@ -181,28 +181,28 @@ def _plan_activation(
     blocked = {name for finding in problems if _separates(finding) for name in finding.on} - copied
     restart = tuple(
         name
-        for name, needs in sorted(wanted.outside.items())
+        for name, needs in sorted(groups.outside.items())
         if name not in blocked and asked(_OUTDATED_CODES, name)
         if name in copied or (needs or 0) >= Needs.ROLLING_RESTART or about(_REJECTED_CODES, [name])
     )
-    incomplete = bool(wanted.outside or wanted.down)
-    if wanted.full_stop and (
-        copied or (incomplete and any(asked(_OUTDATED_CODES, member) for member in wanted.members))
+    incomplete = bool(groups.outside or groups.down)
+    if groups.full_stop and (
+        copied or (incomplete and any(asked(_OUTDATED_CODES, member) for member in groups.members))
     ):
         cures = about((*_OUTDATED_CODES, *_DOWN_CODES), cluster.nodes)
         if not blocked:
             yield _plan("restart the cluster on all nodes", cures, cluster, *restart_all(cluster))
         return
     # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
-    together = not wanted.members and not blocked and (restart or not wanted.outside)
+    together = not groups.members and not blocked and (restart or not groups.outside)
     start = tuple(
-        name for name in wanted.down if name in copied or (together and asked(_DOWN_CODES, name))
+        name for name in groups.down if name in copied or (together and asked(_DOWN_CODES, name))
     )
     if restart:
         nodes = tuple(sorted((*restart, *start * bool(together))))
         outside = [Require(Need.OUTSIDE, restart)] if restart != cluster.nodes else []
         title = f"restart the cluster on {listed(nodes)}"
-        if wanted.samples.issuperset(nodes):
+        if groups.samples.issuperset(nodes):
             title += ", where corosync still runs with the package's sample file"
         cures = about((*_OUTDATED_CODES, *_DOWN_CODES), nodes)
         yield _plan(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
@@ -212,12 +212,12 @@ def _plan_activation(
         yield _plan(f"start the cluster on {place}", about(_DOWN_CODES, start), cluster, *begin)
 
 
-def _plan_members(wanted: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
+def _plan_members(groups: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
     """Yields the procedures that make the members use a corosync.conf that one of them has received. All
     members with the old settings take part, or the links between them would stay down."""
-    cluster = wanted.cluster
-    needs = {name: need for name, need in wanted.members.items() if need}
-    if wanted.full_stop or copied.isdisjoint(needs):
+    cluster = groups.cluster
+    needs = {name: need for name, need in groups.members.items() if need}
+    if groups.full_stop or copied.isdisjoint(needs):
         return
     restart = tuple(sorted(name for name, need in needs.items() if need > Needs.RELOAD))
     check = Require(Need.MEMBERS, cluster.nodes)

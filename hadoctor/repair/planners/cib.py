@@ -6,7 +6,7 @@ import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable, Iterator
 
-from hadoctor import thing as things
+from hadoctor import thing
 from hadoctor.collect.probe.applications import FENCE_AGENT_FOLDER, OCF_FOLDER
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.command import sh
@@ -103,6 +103,7 @@ def plan_fix(
     if isinstance(expected, str):
         yield _manual(context, reported, cluster, expected)
         return
+    # These findings name the resources that the fix lets start, so their errors count too.
     named = _resource_names(reported) if reported.code in ("RES022", "FEN008") else frozenset()
     if why := _objection(context, reported, expected._replace(touched=expected.touched | named)):
         yield _manual(context, reported, cluster, why)
@@ -172,9 +173,9 @@ def apply_safe_fixes(context: Context, state: ClusterState, cluster: ClusterCont
     for reported in context.findings:
         fix = reported.finding.fix
         if fix is not None and fix.applicability is Applicability.SAFE:
-            for step in plan_fix(context, reported, state, cluster, Disruption.NONE):
-                if not isinstance(step, Procedure) and step.disruption is Disruption.NONE:
-                    yield step
+            for work in plan_fix(context, reported, state, cluster, Disruption.NONE):
+                if not isinstance(work, Procedure) and work.disruption is Disruption.NONE:
+                    yield work
 
 
 @repairs(*CIB_CODES)
@@ -207,12 +208,14 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
 def prepare_upgrade(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
     """Plans the fixes for an upgrade. They may restart a resource, as it would not run afterwards."""
     for reported in context.findings:
-        for step in plan_fix(context, reported, state, cluster, Disruption.RESTART, BEHAVIOUR):
-            if isinstance(step, Procedure):
-                yield step
+        for work in plan_fix(context, reported, state, cluster, Disruption.RESTART, BEHAVIOUR):
+            if isinstance(work, Procedure):
+                yield work
                 continue
-            procedure = _manual(context, reported, cluster, BEHAVIOUR, step.preview)
-            yield procedure if reported.within(_FENCING_CODES) else procedure._replace(repair=step)
+            procedure = _manual(context, reported, cluster, BEHAVIOUR, work.preview)
+            yield (
+                procedure if reported.within(_FENCING_CODES) else procedure._replace(repair=work)
+            )
 
 
 def _title(reported: Reported) -> str:
@@ -300,8 +303,8 @@ def _objection(context: Context, reported: Reported, expected: CibPrediction) ->
 
 
 def _unset(context: Context, before: bytes, after: bytes, node: str, name: str) -> Iterator[Step]:
-    """Yields steps that delete a transient attribute. Pacemaker's attribute manager would restore its own,
-    so it must delete them itself. It does not know those that crmsh wrote directly to the CIB."""
+    """Yields steps that delete a transient attribute. If pacemaker-attrd knows it, it must delete it itself,
+    or it would restore it. One that crmsh wrote directly to the CIB is unknown there, and gets a patch."""
     words = ("--node", node, "--name", name)
     query = context.world.run("attrd_updater", "--query", *words)
     value = None if isinstance(query, Unknown) else re.search(r'value="([^"]*)"', query.out)
@@ -332,9 +335,7 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
     if isinstance(cib, Unknown) or why_busy(context.world, state):
         return
     for rsc in by_resource(state):
-        hits = [
-            hit for hit in context.related if {*things.resources(rsc.id)} & {*hit.finding.about}
-        ]
+        hits = [hit for hit in context.related if {*thing.resources(rsc.id)} & {*hit.finding.about}]
         failures = [hit for hit in hits if hit.within(("RUN006", "RUN008", "RUN110"))]
         cures = tuple(
             item for item in failures if item in context.findings and not _is_only_stopped(item)
@@ -350,14 +351,14 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
             if result(item) in HARD_ERRORS and not _can_run(context, rsc, item, cluster)
         ]
         if lasting:
-            mode = _chmod_lines(context, rsc, lasting, cluster)
-            yield _cleanup_procedure(context, rsc, nodes, cures, meaning(lasting[0]), mode)
+            chmod = _chmod_lines(context, rsc, lasting, cluster)
+            yield _cleanup_procedure(context, rsc, nodes, cures, meaning(lasting[0]), chmod)
         else:
             yield from _cleanup(context, cib, rsc, nodes, cures)
 
 
 def _is_only_stopped(reported: Reported) -> bool:
-    """Returns whether something else stops the resource: a fail count below its threshold does not."""
+    """Returns whether a finding only shows a stop, which a fail count below its threshold cannot cause."""
     return bool(causal_role(reported).shows & Condition.RESOURCE_STOPPED)
 
 
@@ -464,7 +465,7 @@ def clear_fencing(context: Context, state: ClusterState, devices: FenceDevices) 
         others = [
             other
             for other in context.related
-            if things.node(target) in other.finding.about and other != cure
+            if thing.node(target) in other.finding.about and other != cure
         ]
         if target and not others and (target in usable or target not in nodes):
             yield context.repair(

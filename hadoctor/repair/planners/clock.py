@@ -30,10 +30,11 @@ from hadoctor.repair.step import Disruption, Run, Step, WriteFile
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 _KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
+"""The time service, by the program that has reported the state of the clock."""
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 _SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 _NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), harmless=True)
-"""Forbids clock steps until chronyd restarts. It runs before the sources have answered."""
+"""Forbids steps until chronyd restarts, before its sources answer. The undo command does nothing."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 
@@ -259,6 +260,7 @@ def _fix_makestep(
     matches = [_MAKESTEP.match(lines[step.line - 1]) for step in steps if step.line <= len(lines)]
     if len(matches) != len(steps) or not all(matches):
         return
+    # The last argument of makestep is how many updates may step the clock; a negative one means all.
     for step in steps:
         lines[step.line - 1] = _MAKESTEP.sub(r"\g<1>3", lines[step.line - 1])
     changes: list[Step] = [WriteFile(path, data, "\n".join(lines).encode("latin-1"))]

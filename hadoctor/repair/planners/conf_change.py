@@ -174,6 +174,7 @@ def match_running(context: Context, data: bytes, running: RunningMap) -> ConfFix
     wrong = frozenset(
         _line_text(item.finding.at) for item in context.related if item.severity is Severity.ERROR
     )
+    # First also try the running values on lines with errors, then only the fixes of the rules.
     strategies = (partial(_running_variants, wrong, context.targets, running), lambda _: iter(()))
     for strategy in strategies:
         closest = _reduce_differences(data, before, check, compare, strategy)
@@ -265,9 +266,9 @@ def _improves(old: frozenset[str] | None, new: frozenset[str], cure: Reported) -
 
 _OFF = "to_logfile: no\nto_syslog: no\n"
 NO_LOGGING = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"
-"""`corosync -t` logs "exiting normally", which reads like a stop of the daemon. Of two values for
-a key, the later one counts."""
-_APPEND = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'
+"""Appended to the tested text, where later values win, to turn logging off: `corosync -t` logs "exiting
+normally", which reads like a stop of the daemon."""
+_APPEND = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $0 is the file
 _SHELL_EXEC_ERRORS = (126, 127)
 
 
@@ -278,6 +279,6 @@ def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
 def check_conf_quietly(world: World, corosync: Target) -> CommandResult | Unknown:
     result = world.run(*quiet_check_command(corosync), limit=15.0)
     if isinstance(result, CommandResult) and result.code in _SHELL_EXEC_ERRORS:
-        why = world.run("corosync", "-v")
+        why = world.run("corosync", "-v")  # tells why it cannot be run
         return why if isinstance(why, Unknown) else result
     return result

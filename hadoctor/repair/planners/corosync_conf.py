@@ -80,7 +80,7 @@ def reload_conf(
         return  # The difference is a mistake in the file, which `correct_errors` fixes.
     needs = needs_of(drift)
     warning = _warning(context, corosync, drift)
-    shared = [change for change in drift if not _is_harmless(change.option)]
+    shared = [diff for diff in drift if not _is_harmless(diff.option)]
     if needs is Needs.RELOAD and not warning and not shared and _can_reload(context, quorum):
         yield context.repair(
             "reload corosync.conf on all nodes at once",
@@ -95,7 +95,7 @@ def reload_conf(
         yield context.procedure(
             f"decide which is right: {CONF} or the running configuration",
             "hadoctor cannot know whether this change is wanted",
-            *(f"  {change}" for change in drift[:5]),
+            *(f"  {diff}" for diff in drift[:5]),
             *([f"First see {warning.code}."] if warning else []),
             *_choice_parts(
                 cluster,
@@ -120,7 +120,7 @@ def _has_errors(context: Context, corosync: Corosync) -> bool:
 
 def _warning(context: Context, corosync: Corosync, diff: tuple[Difference, ...]) -> Reported | None:
     """Returns a warning about a section that the reload would change."""
-    sections = {change.key.partition(".")[0] for change in diff}
+    sections = {difference.key.partition(".")[0] for difference in diff}
     for item in context.related:
         at = item.finding.at
         relevant = item.severity >= Severity.WARNING and item.code.startswith(("COR", "TOT", "QUO"))
@@ -180,8 +180,8 @@ def correct_errors(
             error for error in file_findings(context, conf, Severity.ERROR) if error.finding.blocks
         )
         if fatal:
-            after = _best_fix(context, data, fatal, cluster)
-            model = parse_conf(after.data, context.targets)
+            fixed = _best_fix(context, data, fatal, cluster)
+            model = parse_conf(fixed.data, context.targets)
             if model and not cluster.peers:
                 # The nodes can only be read from the corrected file.
                 local = local_name(model, interfaces, identity, names)
@@ -190,7 +190,7 @@ def correct_errors(
             yield context.procedure(
                 f"restore a valid {CONF}",
                 SAME_FILE,
-                *_start_parts(context, after, fatal, cluster),
+                *_start_parts(context, fixed, fatal, cluster),
                 cures=fatal,
             )
     elif isinstance(running, RunningMap) and cluster.complete:
@@ -202,14 +202,14 @@ def _fix_online(
 ) -> Repairs:
     data = conf.source.data
     findings = file_findings(context, conf, Severity.ERROR)
-    after = match_running(context, data, running) or (
+    fixed = match_running(context, data, running) or (
         apply_fixes(context, data, findings, cluster) if findings else None
     )
-    cures = after.cures(context.findings) if after else ()
-    if after and cures:
+    cures = fixed.cures(context.findings) if fixed else ()
+    if fixed and cures:
         # If corosync runs with other values, the other nodes may have the right file.
-        other = _copy_parts(context, cluster) if after.runs else ()
-        yield change_procedure(context, after, cures, running, stack, cluster, *other)
+        other = _copy_parts(context, cluster) if fixed.runs else ()
+        yield change_procedure(context, fixed, cures, running, stack, cluster, *other)
     elif findings:
         yield context.procedure(
             f"correct {CONF}",
@@ -251,8 +251,8 @@ def _best_fix(
     context: Context, data: bytes, cures: tuple[Reported, ...], cluster: ClusterContext
 ) -> ConfFix:
     """Returns the corrected text. Uses the uncertain fixes only if nothing else helps."""
-    after = apply_fixes(context, data, cures, cluster)
-    return after if after.cures(cures) else apply_fixes(context, data, cures, cluster, ALL_FIXES)
+    fixed = apply_fixes(context, data, cures, cluster)
+    return fixed if fixed.cures(cures) else apply_fixes(context, data, cures, cluster, ALL_FIXES)
 
 
 def apply_fixes(
@@ -263,7 +263,7 @@ def apply_fixes(
     kinds: frozenset[Applicability] = _AUTOMATIC,
 ) -> ConfFix:
     """Returns the text with the fixes of these findings, and with a higher config_version if it is set."""
-    # With its path, as some fixes differ on Proxmox VE.
+    # Check it under its real path, as some fixes differ for the file of Proxmox VE.
     check = make_checker(cluster.conf, select_rules((), ()), context.targets)
     wanted = {(reported.code, reported.severity) for reported in findings}
     before = check(data)
@@ -284,21 +284,21 @@ def with_next_version(context: Context, data: bytes, after: bytes) -> bytes:
 
 def change_procedure(
     context: Context,
-    after: ConfFix,
+    fixed: ConfFix,
     cures: tuple[Reported, ...],
     running: RunningMap,
     stack: Stack,
     cluster: ClusterContext,
     *first: Part,
 ) -> Procedure:
-    new = parse_conf(after.data, context.targets)
-    change = _change(context, after, needs_of(differences(new, running) if new else ()), cluster)
+    new = parse_conf(fixed.data, context.targets)
+    change = _change(context, fixed, needs_of(differences(new, running) if new else ()), cluster)
     procedure = context.procedure(
-        f"{'correct' if after.runs else 'change'} {cluster.conf}{'' if cluster.proxmox else ' on all nodes'}",
+        f"{'correct' if fixed.runs else 'change'} {cluster.conf}{'' if cluster.proxmox else ' on all nodes'}",
         SAME_FILE,
         *first,
         *(["If all nodes have this error, correct it on all nodes:"] if first else []),
-        *(certificates := [*_certificate_lines(context, after, stack, cluster)]),
+        *(certificates := [*_certificate_lines(context, fixed, stack, cluster)]),
         *change_online(cluster, change),
         cures=cures,
     )
@@ -308,20 +308,20 @@ def change_procedure(
 
 def needs_of(drift: tuple[Difference, ...]) -> Needs:
     """Returns what corosync needs to apply these differences from the running configuration."""
-    return max([Needs.RELOAD, *(change.needs for change in drift)])
+    return max([Needs.RELOAD, *(diff.needs for diff in drift)])
 
 
-def _change(context: Context, after: ConfFix, needs: Needs, cluster: ClusterContext) -> ConfChange:
-    before, new = (parse_conf(text, context.targets) for text in (after.old, after.data))
+def _change(context: Context, fixed: ConfFix, needs: Needs, cluster: ClusterContext) -> ConfChange:
+    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.data))
     key = (new_key(new, cluster),) if before and new and _needs_key(before, new) else ()
-    return ConfChange(after.old, after.data, needs, context.targets.corosync, key)
+    return ConfChange(fixed.old, fixed.data, needs, context.targets.corosync, key)
 
 
 def _certificate_lines(
-    context: Context, after: ConfFix, stack: Stack, cluster: ClusterContext
+    context: Context, fixed: ConfFix, stack: Stack, cluster: ClusterContext
 ) -> Iterator[str]:
     """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
-    before, new = (parse_conf(text, context.targets) for text in (after.old, after.data))
+    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.data))
     tls = "quorum.device.net.tls"
     if cluster.device and not stack.device_certified and before and new:
         yield from certificate_lines(new, cluster) if new.text(tls) != before.text(tls) else ()
@@ -334,7 +334,7 @@ def _needs_key(before: Corosync, new: Corosync) -> bool:
 
 
 def _start_parts(
-    context: Context, after: ConfFix, cures: tuple[Reported, ...], cluster: ClusterContext
+    context: Context, fixed: ConfFix, cures: tuple[Reported, ...], cluster: ClusterContext
 ) -> Iterator[Part]:
     """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
     if cluster.proxmox:
@@ -350,12 +350,12 @@ def _start_parts(
         return
     if cluster.peers:
         yield from copy_and_start(context, cluster)
-    if after.cures(cures):
-        change = change_offline(cluster, _change(context, after, Needs.FULL_STOP, cluster))
+    if fixed.cures(cures):
+        change = change_offline(cluster, _change(context, fixed, Needs.FULL_STOP, cluster))
         if all(hit.finding.fix and hit.finding.fix.applicability in _AUTOMATIC for hit in cures):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
-            yield from _start_here(context, after, cluster)
+            yield from _start_here(context, fixed, cluster)
         else:
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
             yield change.if_decided()
@@ -368,10 +368,10 @@ def _start_parts(
     yield copy_to_all(cluster, context.targets.corosync)
 
 
-def _start_here(context: Context, after: ConfFix, cluster: ClusterContext) -> Iterator[Part]:
+def _start_here(context: Context, fixed: ConfFix, cluster: ClusterContext) -> Iterator[Part]:
     """Yields a rollout that starts only this node. Nodes that started before the mistake keep running, if
     the gate finds that the corrected file fits their settings."""
-    change = _change(context, after, Needs.NOTHING, cluster)
+    change = _change(context, fixed, Needs.NOTHING, cluster)
     if cluster.peers and not change.first:
         local = (cluster.local,)
         actions = Require(Need.DOWN, local), change.on(cluster), Start(local, cluster.units)
@@ -450,9 +450,9 @@ def improve_conf(
 ) -> Repairs:
     findings = file_findings(context, conf, Severity.INFO)
     if findings and _can_edit(context, conf, stack, cluster):
-        after = apply_fixes(context, conf.source.data, findings, cluster)
-        if cures := after.cures(findings):
-            yield change_procedure(context, after, cures, running, stack, cluster)
+        fixed = apply_fixes(context, conf.source.data, findings, cluster)
+        if cures := fixed.cures(findings):
+            yield change_procedure(context, fixed, cures, running, stack, cluster)
 
 
 @repairs(*CONF_CODES, *_RUNTIME_CODES, upgrade=True)
@@ -470,9 +470,9 @@ def prepare_upgrade(
     new = with_next_version(context, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
     check = make_checker(cluster.conf, select_rules((), ()), context.targets)
-    after = ConfFix(data, new, check(data), check(new))
-    if not new_errors(after.before, after.after):
-        yield change_procedure(context, after, cures, running, stack, cluster)
+    fixed = ConfFix(data, new, check(data), check(new))
+    if not new_errors(fixed.before, fixed.after):
+        yield change_procedure(context, fixed, cures, running, stack, cluster)
 
 
 def _can_edit(context: Context, conf: CorosyncFile, stack: Stack, cluster: ClusterContext) -> bool:

@@ -157,14 +157,14 @@ def _stopped_daemons(stack: Stack) -> Iterator[str]:
     """Yields the daemons that are not running, in the order in which they start."""
     if stack.corosync is None:
         yield "corosync"
-    if stack.process("corosync-qdevic") is None:
+    if stack.process("corosync-qdevic") is None:  # the kernel cuts names to 15 characters
         yield "corosync-qdevice"
     if stack.pacemaker is None and stack.pacemaker_installed and stack.pacemaker_used:
         yield "pacemaker"
 
 
 def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
-    """Returns whether a daemon is down. If corosync is, those that need it have no findings."""
+    """Returns whether a daemon is reported down. Pacemaker has no finding of its own if corosync is."""
     down = {part for reported in findings for part in reported.finding.about}
     return daemon(name) in down or (name == "pacemaker" and daemon("corosync") in down)
 
@@ -197,7 +197,7 @@ def _repeated_failure(world: World, units: list[Service]) -> str:
             return f"{unit.name} requires {', '.join(failed)}, which failed"
         if unit.gave_up:
             return "Pacemaker stays down on purpose after a fatal error"
-        # Only with a drop-in: other causes, such as a busy port, can end without a change to any file.
+        # Without a drop-in it may be tried again: other causes, such as a busy port, end without any edit.
         drop_ins = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
         if drop_ins and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
             return f"{unit.name} failed to start with {', '.join(drop_ins)}, and no setting has changed since"
@@ -225,8 +225,8 @@ def _blocker(context: Context, stack: Stack) -> str:
 
 
 def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[str]:
-    """Yields the commands that only a human needs before a start. hadoctor has checked the file, leaves a
-    corosync from outside systemd alone, and resets every unit that it starts."""
+    """Yields the commands that only a human needs before a start: hadoctor itself tests the file and resets
+    failed units, and never halts (-H) a corosync that systemd did not start."""
     if "corosync" in names:
         yield "corosync -t"
     if why == _NOT_BY_SYSTEMD:

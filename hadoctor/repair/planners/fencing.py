@@ -161,6 +161,7 @@ def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
             risk=_POWER_KEY_RISK,
         )
         return
+    # logind reads drop-ins in the order of their names, so one that sorts after hadoctor's wins.
     drop_in = os.path.dirname(key.origin).endswith(".d") and os.path.basename(key.origin)
     if context.exists(_LOGIND_FILE) or (drop_in or "") > os.path.basename(_LOGIND_FILE):
         yield context.procedure(
@@ -247,8 +248,8 @@ def raise_start_timeout(
     context: Context, services: Services, settings: SbdFile, disks: SbdDisks | Unknown
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
-    before = None if isinstance(disks, Unknown) else disks.first
-    wait = settings.sbd.delay(before.msgwait if before is not None else None)
+    disk = None if isinstance(disks, Unknown) else disks.first
+    wait = settings.sbd.delay(disk.msgwait if disk is not None else None)
     if not cures or not wait or not services.systemd:
         return
     if not context.exists(SBD_DROP_IN):
@@ -261,7 +262,7 @@ def raise_start_timeout(
 
 def timeout_drop_in(delay: int) -> bytes:
     """Returns the drop-in with a timeout of the delay plus a fifth, as in crmsh, but at least plus 30 s."""
-    seconds = delay + max(30, -(-delay // 5))
+    seconds = delay + max(30, -(-delay // 5))  # rounds up
     return f"# hadoctor:FEN022\n[Service]\nTimeoutStartSec={seconds}\n".encode()
 
 
@@ -310,14 +311,14 @@ _EDIT_STORED_CIB = ("env", "CIB_file=/var/lib/pacemaker/cib/cib.xml", "crm_attri
 @repairs("RUN011")
 def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext) -> Repairs:
     """Initializes blank disks. Nothing identifies them, and a wrong name would erase another disk."""
-    lost = [disk for disk in disks.disks if disk.blank]
-    cures = tuple(cure for cure in context.findings if cure.finding.data in lost)
+    blank = [disk for disk in disks.disks if disk.blank]
+    cures = tuple(cure for cure in context.findings if cure.finding.data in blank)
     if not cures:
         return
     timeout = disks.first.watchdog if disks.first is not None else _DEFAULT_TIMEOUT
-    paths = [disk.path for disk in lost]
+    paths = [disk.path for disk in blank]
     checks = (Expect(cluster.nodes, ("test", "-b", path)) for path in paths)
-    write = Execute((cluster.local,), sbd_create(paths, timeout, 2 * timeout))
+    write = Execute((cluster.local,), sbd_create(paths, timeout, 2 * timeout))  # msgwait
     yield context.procedure(
         "initialize the SBD disk",
         "it erases the disks and stops the cluster on all nodes",
@@ -394,14 +395,14 @@ def correct_headers(
     if not disks.usable:
         return
     timeout = max(*(disk.watchdog for disk in disks.usable), *_wanted_seconds(context, "FEN021"), 0)
-    before: list[Action] = []
+    preparation: list[Action] = []
     if isinstance(pacemaker, Pacemaker):
-        before += _raise_timeouts(pacemaker, timeout, 2 * timeout)
+        preparation += _raise_timeouts(pacemaker, timeout, 2 * timeout)
     if isinstance(settings, SbdFile):
         delay = settings.sbd.delay(2 * timeout) or 0
         if delay > (settings.sbd.delay(disks.usable[0].msgwait) or 0):
-            before += _allow_delay(context, delay, pacemaker, services, cluster)
-    cluster = cluster._replace(tied=True)
+            preparation += _allow_delay(context, delay, pacemaker, services, cluster)
+    cluster = cluster._replace(tied=True)  # with SBD, `restart_all` uses no maintenance mode
     rewrite = script(
         cluster,
         Require(Need.MEMBERS, cluster.nodes),
@@ -409,7 +410,7 @@ def correct_headers(
             Expect(cluster.nodes, ("sbd", "-d", disk.path, "dump"), disk.uuid)
             for disk in disks.usable
         ),
-        *before,
+        *preparation,
         *restart_all(cluster, *_rewrite(disks.usable, timeout, cluster)),
     )
     owned = disks.usable == disks.disks and all(_is_private(disk, cluster) for disk in disks.disks)
@@ -429,7 +430,7 @@ def correct_headers(
 
 def _per_device(pacemaker: Pacemaker, msgwait: int, cluster: ClusterContext) -> Iterator[str]:
     """Yields lines that raise a device's own timeout. No property does that, and a rollout must not."""
-    needed = -(-6 * msgwait // 5)
+    needed = -(-6 * msgwait // 5)  # a fifth more, rounded up
     for device in fence_devices(pacemaker):
         name, millis, _, on_device = effective_timeout(pacemaker, device)
         if device.is_sbd and on_device and (millis or 0) < 1000 * needed:
@@ -444,6 +445,7 @@ def _is_private(disk: SbdDisk, cluster: ClusterContext) -> bool:
 
 
 def _rewrite(disks: tuple[SbdDisk, ...], timeout: int, cluster: ClusterContext) -> Iterator[Action]:
+    """Yields actions that write new headers from one node, with a msgwait of twice the `timeout`."""
     for disk in disks:
         do, undo = (
             sbd_create([disk.path], timeout, 2 * timeout),
@@ -469,17 +471,17 @@ def raise_sbd_setting(
         return
     text = _set_value(old, name, max(times))
     delay = read_sbd_config(Source(source.name, text)).delay(None) or 0
-    before: list[Action] = [] if old.devices else [*_raise_timeouts(pacemaker, max(times), 0)]
+    preparation: list[Action] = [] if old.devices else [*_raise_timeouts(pacemaker, max(times), 0)]
     if delay > (old.delay(None) or 0):
-        before += _allow_delay(context, delay, pacemaker, services, cluster)
+        preparation += _allow_delay(context, delay, pacemaker, services, cluster)
     install = Install(cluster.nodes, source.name, TextEdit(source.data, text))
-    # The delay only counts at the next start.
+    # Only a new watchdog timeout needs a restart; SBD_DELAY_START is read at the next start anyway.
     runs = stack.sbd is not None and not old.devices
     last = _restart(cluster, pacemaker, install) if runs else (install,)
     yield context.procedure(
         f"raise {name} to {max(times)} s on all nodes",
         "it must be the same on all nodes",
-        script(cluster, Require(Need.MEMBERS, cluster.nodes), *before, *last),
+        script(cluster, Require(Need.MEMBERS, cluster.nodes), *preparation, *last),
         cures=context.with_code(code),
     )
 
@@ -506,7 +508,7 @@ def _path(sbd: Sbd) -> str:
 
 def _restart(cluster: ClusterContext, pacemaker: Pacemaker, *files: Install) -> tuple[Action, ...]:
     """Returns actions that install the files and restart the cluster: sbd only restarts with corosync."""
-    # With a negative value, each node assumes that the others have its own timeout.
+    # With a negative stonith-watchdog-timeout, each node assumes that the others have its own timeout.
     if cluster.can_spare_a_node and not _has_auto_timeout(pacemaker):
         nodes = tuple(node for file in files for node in file.nodes)
         return *files, *restart_each(cluster, nodes)
@@ -562,8 +564,8 @@ def _raise_timeouts(pacemaker: Pacemaker, watchdog: int, msgwait: int) -> Iterat
     if setting is not None:
         current = values.milliseconds(setting.value or "", pacemaker.target) or 0
         reset = max(current // 1000, 2 * watchdog)
-    needed = -(-6 * max(reset, msgwait) // 5)
-    if limit is not None and limit[0] < 1000 * needed:
+    needed = -(-6 * max(reset, msgwait) // 5)  # a fifth more, rounded up
+    if limit is not None and limit[0] < 1000 * needed:  # limit[0] is in milliseconds
         yield from _raise_property(pacemaker, "fencing-timeout", needed)
     if setting is not None and not _has_auto_timeout(pacemaker):
         yield from _raise_property(pacemaker, "fencing-watchdog-timeout", reset)

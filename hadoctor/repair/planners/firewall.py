@@ -54,7 +54,7 @@ _LINK_CODES = ("FW001", "FW003", "FW004")
 _REBOOT_TITLE = "allow cluster traffic after a reboot, too"
 
 
-class FinalRule(NamedTuple):
+class FinalRule(NamedTuple):  # a blocking rule that no added rule can override
     place: BlockingChain
     rule: FirewallRule
     why: str
@@ -92,24 +92,25 @@ def _unblock(
 ) -> Repairs:
     """Yields a repair that lets the blocked packets pass, and procedures where no added rule helps."""
     code = context.findings[0].code
-    tools = _RuleFinder(rules, context.world, f"{TAG}:{'FW001' if code in _LINK_CODES else code}")
-    packets: list[Packet] = []
+    finder = _RuleFinder(rules, context.world, f"{TAG}:{'FW001' if code in _LINK_CODES else code}")
+    passable: list[Packet] = []
     cured: list[FirewallObstacle] = []
     stuck: dict[tuple[str, int, str], tuple[FinalRule, list[Packet]]] = {}
     for blocker in blockers:
         if blocker.standing not in _CERTAINLY_BLOCKED:
             continue
-        final_rules = [rule for packet in blocker.packets for rule in tools.stuck(packet)]
+        final_rules = [rule for packet in blocker.packets for rule in finder.stuck(packet)]
         for rule in final_rules:
             key = rule.rule.place, rule.rule.number, rule.why
             stuck.setdefault(key, (rule, []))[1].extend(blocker.packets)
         if not final_rules:
-            packets += blocker.packets
+            passable += blocker.packets
             cured.append(blocker)
-    openings = tools.openings(packets)
+    openings = finder.openings(passable)
     steps = [*_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
     if steps:
         names = " and ".join(dict.fromkeys(new.place.keeper.tool for new in openings))
+        # FW003 and FW004 report rules that miss these packets, so they are fixed once all packets pass.
         related = {"FW003", "FW004"} if not stuck else set()
         yield context.repair(
             f"{title} ({names})",
@@ -147,63 +148,63 @@ class _RuleFinder:
         self._comments = {rule.comment for rule in rules.rules}
 
     def stuck(self, packet: Packet) -> Iterator[FinalRule]:
-        (gate,) = group_flows([packet])
+        (flow,) = group_flows([packet])
         for place, rule in blocking_chains(self._rules, packet):
             why = place.keeper.why_impossible
-            if not why and not self._opening(place, gate):
+            if not why and not self._opening(place, flow):
                 why = f"no rule that {place.keeper.tool} can add would help"
             if why:
                 yield FinalRule(place, rule, why)
 
-    def openings(self, packets: Iterable[Packet]) -> list[AcceptRule]:
+    def openings(self, blocked: Iterable[Packet]) -> list[AcceptRule]:
         by_place: dict[BlockingChain, list[Packet]] = {}
-        for packet in packets:
+        for packet in blocked:
             for place, _ in blocking_chains(self._rules, packet):
                 by_place.setdefault(place, []).append(packet)
         rules = (
             rule
             for place, dropped in by_place.items()
-            for gate in group_flows(dropped)
-            for rule in self._opening(place, gate)
+            for flow in group_flows(dropped)
+            for rule in self._opening(place, flow)
         )
         return list(dict.fromkeys(rules))
 
-    def _opening(self, place: BlockingChain, gate: PeerFlow) -> tuple[AcceptRule, ...]:
+    def _opening(self, place: BlockingChain, flow: PeerFlow) -> tuple[AcceptRule, ...]:
         tool = place.keeper.tool
         if tool == "ufw":
-            new_gate = self._new_to_ufw(gate)
-            return accept_rules(place, new_gate, tag=self._tag(gate)) if new_gate else ()
-        zone = self._zone(place, gate) if tool == "firewalld" else ""
-        rules = accept_rules(place, gate, zone=zone, tag=self._tag(gate))
+            new_gate = self._new_to_ufw(flow)
+            return accept_rules(place, new_gate, tag=self._tag(flow)) if new_gate else ()
+        zone = self._zone(place, flow) if tool == "firewalld" else ""
+        rules = accept_rules(place, flow, zone=zone, tag=self._tag(flow))
         if tool == "firewalld":
             return tuple(rule for rule in rules if not self._is_active(rule))
         return rules
 
-    def _tag(self, gate: PeerFlow) -> str:
+    def _tag(self, flow: PeerFlow) -> str:
         """Returns a comment that no rule has yet: an existing rule that does not help stays as it is."""
-        tag = f"{self._tag_prefix} {gate.direction.value} {gate.peer} {gate.interface} {gate.ports('-')}"
+        tag = f"{self._tag_prefix} {flow.direction.value} {flow.peer} {flow.interface} {flow.ports('-')}"
         unique, number = tag, 1
         while unique in self._comments:
             number += 1
             unique = f"{tag} {number}"
         return unique
 
-    def _new_to_ufw(self, gate: PeerFlow) -> PeerFlow | None:
+    def _new_to_ufw(self, flow: PeerFlow) -> PeerFlow | None:
         read = [self._world.read(path) for path in managers.UFW_RULE_FILES]
         texts = [data.decode("latin-1") for data in read if not isinstance(data, Unknown)]
-        variants = (gate, gate._replace(interface=""))
+        variants = (flow, flow._replace(interface=""))
         return next(
             (variant for variant in variants if not managers.has_ufw_rule(texts, variant)), None
         )
 
-    def _zone(self, place: BlockingChain, gate: PeerFlow) -> str:
+    def _zone(self, place: BlockingChain, flow: PeerFlow) -> str:
         if place.keeper.scope:
             return ""
         listed = self._run("firewall-cmd", "--list-all-zones")
         default = self._run("firewall-cmd", "--get-default-zone")
         if isinstance(listed, Unknown) or isinstance(default, Unknown):
             return ""
-        zone = zone_of(parse_zones(listed.out, default.out.strip()), gate.interface, gate.peer)
+        zone = zone_of(parse_zones(listed.out, default.out.strip()), flow.interface, flow.peer)
         return zone.name if zone else ""
 
     def _is_active(self, rule: AcceptRule) -> bool:
@@ -248,11 +249,11 @@ def open_at_boot(
     if isinstance(host, Unknown):
         return
     boot_rules = boot.firewall.rules()
-    tools = _RuleFinder(boot_rules, context.world, f"{TAG}:FW005")
+    finder = _RuleFinder(boot_rules, context.world, f"{TAG}:FW005")
     closed = list(obstacles_after_reboot(crossing.rules, boot_rules, corosync, host))
     wanted = [packet for blocker in closed for packet in blocker.packets]
-    stuck = [rule for packet in wanted for rule in tools.stuck(packet)]
-    opened = [] if stuck else tools.openings(wanted)
+    stuck = [rule for packet in wanted for rule in finder.stuck(packet)]
+    opened = [] if stuck else finder.openings(wanted)
     steps = list(boot_file_steps(opened, context.world, firewall, units))
     cures = tuple(cure for cure in context.findings if cure.finding.data in closed)
     if cures and steps and {step.path for step in steps} <= set(boot.files):
@@ -317,7 +318,7 @@ def boot_file_steps(
 
 
 def _boot_tool(rule: AcceptRule, firewall: Firewall) -> str:
-    """Returns the tool that restores a rule at boot: of iptables' variants, that without a suffix."""
+    """Returns the tool that restores a rule at boot: without `-legacy` if plain iptables is that variant."""
     tool = rule.place.keeper.tool
     shown = firewall.iptables or firewall.ip6tables
     if tool.endswith("-legacy") and shown and "(nf_tables)" not in shown[:200]:
@@ -377,7 +378,7 @@ def rule_procedure(
 def _manual_steps(
     place: BlockingChain, rule: FirewallRule, why: str, flows: tuple[PeerFlow, ...]
 ) -> Iterator[str]:
-    peers = list(dict.fromkeys(str(gate.peer) for gate in flows))
+    peers = list(dict.fromkeys(str(flow.peer) for flow in flows))
     tool = place.keeper.tool
     if "fail2ban" in why:
         yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
@@ -390,15 +391,15 @@ def _manual_steps(
         path = "/etc/ufw/before.rules" if flows[0].peer.family == 4 else "/etc/ufw/before6.rules"
         yield f"Add to {path}, before that rule:"
         yield from (
-            f"  -A {rule.chain} {' '.join(iptables_match(gate))} -j ACCEPT" for gate in flows
+            f"  -A {rule.chain} {' '.join(iptables_match(flow))} -j ACCEPT" for flow in flows
         )
         yield "$ ufw reload"
     elif tool == "ufw":
         yield "ufw already has these rules, but they come too late. Move them to the top:"
         yield "$ ufw status numbered"
-        for gate in flows:
+        for flow in flows:
             (accept,) = accept_rules(
-                place._replace(keeper=place.keeper._replace(first=True)), gate, tag=f"{TAG}:FW001"
+                place._replace(keeper=place.keeper._replace(first=True)), flow, tag=f"{TAG}:FW001"
             )
             yield sh("$ {}", accept.undo)
             yield sh("$ {}", accept.do)
@@ -417,10 +418,10 @@ def _manual_steps(
 
 
 def packet_lines(flows: tuple[PeerFlow, ...]) -> Iterator[str]:
-    for gate in flows:
-        direction = "from" if gate.direction is Direction.IN else "to"
-        on = f" on {gate.interface}" if gate.interface else ""
-        yield f"  {gate.protocol}/{gate.ports('-')} {direction} {gate.peer}{on}"
+    for flow in flows:
+        direction = "from" if flow.direction is Direction.IN else "to"
+        on = f" on {flow.interface}" if flow.interface else ""
+        yield f"  {flow.protocol}/{flow.ports('-')} {direction} {flow.peer}{on}"
 
 
 def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[FirewallObstacle]:
@@ -459,21 +460,21 @@ def restrict_to_peers(
     rules = crossing.rules
     incoming = [pkt for pkt in packets(corosync, host) if pkt.direction is Direction.IN]
     ports: dict[tuple[str, int], list[str]] = {}
-    doors = list(exposed_ports(rules, corosync, host))
-    for door in doors:
-        ports.setdefault((door.rule.place, door.rule.number), []).append(door.what)
-    for door in doors:
-        opened = ports.pop((door.rule.place, door.rule.number), [])
-        table = table_of(rules, door.rule)
+    exposures = list(exposed_ports(rules, corosync, host))
+    for exposed in exposures:
+        ports.setdefault((exposed.rule.place, exposed.rule.number), []).append(exposed.what)
+    for exposed in exposures:
+        opened = ports.pop((exposed.rule.place, exposed.rule.number), [])
+        table = table_of(rules, exposed.rule)
         allowed = [pkt for pkt in incoming if f"{pkt.protocol}/{pkt.destination_port}" in opened]
         if table and allowed:
-            manager = manager_of(table, door.rule)
+            manager = manager_of(table, exposed.rule)
             by_service = _is_by_service(manager, units)
             narrow = _allow_service if by_service else _allow_ports
             numbers = {what.split("/")[1] for what in opened}
-            extra = () if by_service else extra_ports(door.rule.text, numbers)
+            extra = () if by_service else extra_ports(exposed.rule.text, numbers)
             removable = not extra or manager.tool == "nft"
-            removal = [*_remove_rule(manager, door.rule, extra, by_service)] if removable else []
+            removal = [*_remove_rule(manager, exposed.rule, extra, by_service)] if removable else []
             note = (
                 [f"It also allows port {', '.join(extra)}. That does not change."] if extra else []
             )
@@ -483,12 +484,12 @@ def restrict_to_peers(
             yield context.procedure(
                 f"allow {' and '.join(opened)} only from the other nodes",
                 "other hosts may rely on the rule that allows everyone",
-                f"  The rule in {door.rule.place}: {door.rule.text}",
+                f"  The rule in {exposed.rule.place}: {exposed.rule.text}",
                 *note,
                 "Run this on every node. It allows the other nodes before it removes the old rule:"
                 if removal
                 else "Run this on every node. It allows the other nodes:",
-                "$ " + fail_fast(*narrow(table, door.rule, group_flows(allowed)), *removal),
+                "$ " + fail_fast(*narrow(table, exposed.rule, group_flows(allowed)), *removal),
                 *_next_steps(manager, extra, by_service),
                 cures=cures,
             )
@@ -517,8 +518,8 @@ def _allow_ports(
 ) -> Iterator[Command]:
     place = BlockingChain(manager_of(table, rule), rule.table, rule.chain)
     place = place._replace(keeper=place.keeper._replace(why_impossible="", first=False))
-    for gate in flows:
-        for accept in accept_rules(place, gate, tag=f"{TAG}:FW002"):
+    for flow in flows:
+        for accept in accept_rules(place, flow, tag=f"{TAG}:FW002"):
             yield sh("{}", accept.do)
 
 
@@ -536,7 +537,7 @@ def _allow_service(
 ) -> Iterator[Command]:
     """Allows the whole service: otherwise pcsd, pacemaker_remote and DLM would be blocked, too."""
     where = manager_of(table, rule).scope
-    for peer in dict.fromkeys(gate.peer for gate in flows):
+    for peer in dict.fromkeys(flow.peer for flow in flows):
         source = f'family="ipv{peer.family}" source address="{peer}"'
         rich = f'rule {source} service name="{FIREWALLD_SERVICE}" accept'
         for option in (["--permanent", where], [where]):
@@ -581,7 +582,7 @@ def allow_neighbour_discovery(context: Context) -> Repairs:
     for reported in context.findings:
         place = reported.finding.at.source.name
         chain = place.rpartition(" ")[2]
-        if chain.isupper():
+        if chain.isupper():  # iptables names its chains in capitals
             command = sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
         else:
             kinds = "{ nd-neighbor-solicit, nd-neighbor-advert }"

@@ -258,9 +258,9 @@ def make_agents_executable(context: Context) -> Repairs:
         state = context.world.stat(agent.path)
         if agent.interpreter or isinstance(state, Unknown) or state.kind != "file":
             continue
-        if state.owner == "root" and not state.mode & 0o6022:
+        if state.owner == "root" and not state.mode & 0o6022:  # no setuid, setgid or foreign writer
             before = Access(state.mode, state.owner, state.group)
-            # For everybody who may read it.
+            # Adds execute permission for the owner, and for group and others if they may read it.
             after = before._replace(mode=state.mode | 0o100 | (state.mode & 0o044) >> 2)
             yield context.repair(
                 f"make {agent.path} executable",
@@ -319,8 +319,8 @@ def remove_start_line(context: Context) -> Repairs:
 def _is_unchanged(context: Context, source: Source) -> bool:
     """Returns whether the file is unchanged since the finding, and not a link."""
     state = context.world.stat(source.name)
-    plain = not isinstance(state, Unknown) and state.kind == "file"
-    return plain and context.world.read(source.name) == source.data
+    regular = not isinstance(state, Unknown) and state.kind == "file"
+    return regular and context.world.read(source.name) == source.data
 
 
 @repairs("SEC014")
@@ -545,7 +545,6 @@ def correct_hosts_file(
 
 
 def _is_unsure(reported: Reported) -> bool:
-    """Returns whether two addresses differ, and hadoctor cannot know which is right."""
     return (reported.code, reported.severity) == ("NET010", Severity.WARNING)
 
 
@@ -559,6 +558,7 @@ class _HostsEdit:
         self._findings = tuple(item for item in cures if not _is_unsure(item))
         self._corosync = corosync
         self._known = known
+        # For each name of a node: the node, and its right address if that is known.
         self._names = {
             name: (node, address)
             for node in corosync.nodes
@@ -595,7 +595,7 @@ class _HostsEdit:
             shorter = [form for form in forms if name.lower().startswith(f"{form.lower()}.")]
             gone += [(bad[0], form) for bad in wrong for form in (name, *shorter)]
             needed = name in reported or wrong or name in self._link_names()
-            # The host's own short name must still resolve, too.
+            # Also add a line if a short form of the name would otherwise no longer resolve.
             present = any(entry not in wrong and entry[1] == right for entry in entries)
             if needed and not (present and all(self._maps_to(form, right) for form in shorter)):
                 others = [form for form in forms if form.lower() != name.lower()]

@@ -23,22 +23,22 @@ _CHECK_LINKS = "$ corosync-cfgtool -s    # all links must be connected"
 @repairs("NET012")
 def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
     for reported in context.findings:
-        interface = reported.finding.data
-        if isinstance(interface, Interface):
-            device = interface.name
+        data = reported.finding.data
+        if isinstance(data, Interface):
+            device = data.name
             link = ("ip", "link", "set", "dev", device)
             yield context.procedure(
-                f"bring up {interface.name}",
+                f"bring up {data.name}",
                 "it may be down on purpose",
                 sh("$ ip -s link show {}", device),
                 "It is up but has no carrier: check the cable and the switch port."
-                if interface.up
+                if data.up
                 else run_local(cluster, (*link, "up"), (*link, "down")),
                 "Then make sure that it also comes up at boot.",
                 _CHECK_LINKS,
                 cures=(reported,),
             )
-        elif not isinstance(interface, WrongHosts):
+        elif not isinstance(data, WrongHosts):
             yield context.procedure(
                 f"make the addresses of this host and {CONF} match",
                 _CONSOLE_ONLY,
@@ -104,7 +104,7 @@ def _route_lines(route: Route, local: Local | None) -> Iterator[str]:
         yield "Delete the route or rule of type blackhole, prohibit or unreachable that applies:"
         yield sh("  {} route del ROUTE", ip)
         yield sh("  {} rule del priority NUMBER", ip)
-    elif route.why:
+    elif route.why:  # there is no route
         if local is None:
             yield "The interface of the link must be up, with its address and the right netmask."
         else:
@@ -112,7 +112,7 @@ def _route_lines(route: Route, local: Local | None) -> Iterator[str]:
             yield f"If /{local.length} is wrong, use the prefix length of the other nodes:"
             remove = sh("ip address del {}/{} dev {}", route.own, local.length, device)
             add = sh("ip address add {}/LENGTH dev {}", route.own, device)
-            # With IPv4 the address never has to be missing; IPv6 refuses to have it twice.
+            # IPv4 allows it twice, so add it first and stay reachable. IPv6 does not.
             yield "  " + joined(" && ", (remove, add) if ipv6 else (add, remove))
         yield sh("If there is a router in between: {} route add {} via GATEWAY", ip, route.peer)
     else:
@@ -127,11 +127,11 @@ def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[Part]:
     """Yields the deletion of a route for the peer's address alone, which affects no other traffic."""
     if not route.forbidden and (route.why or route.gateway):
         return
-    local = (cluster.local,)
+    nodes = (cluster.local,)
     words = ("blackhole", route.peer) if route.forbidden else (route.peer, "dev", route.interface)
     family = "-6" if ":" in route.peer else "-4"
-    exists = Expect(local, ("ip", family, "route", "show", route.peer), " ".join(words))
-    delete = Execute(local, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
+    exists = Expect(nodes, ("ip", family, "route", "show", route.peer), " ".join(words))
+    delete = Execute(nodes, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
     yield "If it is a route for this address alone:"
     yield script(cluster, exists, delete).if_checked()
 

@@ -63,7 +63,7 @@ def find_missing_nodes(
         if isinstance(reported.finding.data, WrongHosts)
         for name in reported.finding.data.names
     }
-    silent = [name for name in _dead_nodes(running, cluster, links, paths) if name not in unsure]
+    dead = [name for name in _dead_nodes(running, cluster, links, paths) if name not in unsure]
     yield context.procedure(
         f"find out why {' and '.join(cluster.missing)}"
         f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
@@ -72,11 +72,7 @@ def find_missing_nodes(
         *_inspect_lines(cluster.missing[0], corosync),
         *(_link_test_lines(paths[0], corosync) if paths else ()),
         *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
-        *(
-            _go_without(silent, cluster, quorum)
-            if silent and not isinstance(quorum, Unknown)
-            else ()
-        ),
+        *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
         cures=cures,
     )
 
@@ -133,21 +129,21 @@ def _dead_nodes(
     return [name for name in cluster.missing if name not in alive]
 
 
-def _go_without(silent: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
+def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
     """Yields how to continue without these nodes. No command is safe to paste: a human must first check
     that they are off, or both sides run the same services on the same data."""
     if quorum.quorate:
         return
-    names = " and ".join(silent)
+    names = " and ".join(dead)
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
-    if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:
+    if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:  # enough votes
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
     elif cluster.proxmox:
         yield "  pvecm expected 1"
     else:
         yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
     if cluster.pacemaker:
-        yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, silent))
+        yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, dead))
 
 
 QDEVICE_DIR = "/etc/corosync/qdevice/net"
@@ -216,7 +212,7 @@ def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[s
 
 @repairs("PCM006")
 def purge_node(context: Context, state: ClusterState | Unknown, cluster: ClusterContext) -> Repairs:
-    alive = [] if isinstance(state, Unknown) else [node.name for node in state.nodes if node.online]
+    alive = [] if isinstance(state, Unknown) else [peer.name for peer in state.nodes if peer.online]
     for lost, cures in context.with_data(ForgottenNode):
         if (name := lost.name) not in alive:
             forget = cluster.shell.forget_node(name)

@@ -366,6 +366,7 @@ class ShellWriter(NamedTuple):
     def _wait_for_replica(self, node: str) -> Iterator[Command]:
         """Waits until the scheduler would promote a replica, which may be long after its start."""
         future = self._run_tool(sh("crm_simulate -LS --node-down {}", node))
+        # Counts the promoted instances in the part of the output that shows the resulting state.
         count = sh(r"{} | sed 1,/^Revised/d | grep -cE '\s(Promoted|Masters?)[: ]'", future)
         yield self._run_tool(_WAIT_FOR_IDLE)
         yield _wait(

@@ -34,16 +34,16 @@ class ClusterContext(NamedTuple):
     """The other nodes that are not members, according to corosync on this node."""
     complete: bool = False
     """Whether corosync runs here and all nodes are members."""
-    pacemaker: bool = False
+    pacemaker: bool = False  # whether it is installed and in use
     device: bool = False
     """Whether the cluster has a quorum device."""
     tied: bool = False
-    """Whether services stop with corosync, even if Pacemaker does not manage them."""
+    """Whether sbd or one of COROSYNC_AGENTS runs: services then cannot run on while corosync restarts."""
     proxmox: bool = False
     shell: Shell = Shell.CRM
     maintenance: bool = False
     """Whether the cluster is in maintenance mode. A procedure then leaves it on."""
-    unames: tuple[tuple[str, str], ...] = ()
+    unames: tuple[tuple[str, str], ...] = ()  # name in the nodelist, name in Pacemaker
     quorum: QuorumState | None = None
     primaries: int = 0
     """How many clones have a promoted instance."""
@@ -86,8 +86,8 @@ class ClusterContext(NamedTuple):
         if self.quorum is None:
             return False
         votes = max((voter.votes for voter in self.quorum.voters if voter.nodeid), default=1)
-        left = self.quorum.total - votes
-        return left >= self.quorum.quorum or ("2Node" in self.quorum.flags and left > 0)
+        remaining = self.quorum.total - votes
+        return remaining >= self.quorum.quorum or ("2Node" in self.quorum.flags and remaining > 0)
 
     @staticmethod
     def derived(facts: Facts) -> ClusterContext:
@@ -141,7 +141,7 @@ def runs_sample(running: RunningMap) -> bool:
 
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
-    """Returns whether corosync treats this host as another node; its names may be other hosts' then."""
+    """Returns whether corosync runs as another node than `name`; its nodelist may then name other hosts."""
     if isinstance(running, Unknown) or running.own is None:
         return False
     return running.own.name != name or runs_sample(running)

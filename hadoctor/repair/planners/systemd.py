@@ -35,7 +35,7 @@ class UnitState(NamedTuple):
 
     file: str = ""
     active: str = ""
-    result: str = ""
+    result: str = ""  # systemd's Result, such as `start-limit-hit`
     masked: bool = False
     name: str = ""
     """Its real name, even if it was asked for by an alias (`ntpsec` for `ntp`): systemctl cannot

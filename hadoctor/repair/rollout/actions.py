@@ -195,20 +195,20 @@ def reverse_tasks(
     A reload or restart must again follow the files that it activates, and is left out without them.
     `changed` says whether such files precede these tasks. What was started keeps running."""
     groups: list[_UndoGroup] = []
-    files: _UndoGroup | None = None
+    files: _UndoGroup | None = None  # the latest group of files
     for task in (task for task in tasks if task.number in begun):
         action = task.action
-        waiting = files is not None and not files.activations
+        awaits_restart = files is not None and not files.activations
         if isinstance(action, Install):
             if action.keeps_text:
                 continue
-            if files is None or not waiting:
+            if files is None or not awaits_restart:
                 files = _UndoGroup([], [])
                 groups.append(files)
             files.changes.append(task)
         elif isinstance(action, SetProperty) or _has_inverse(action):
             # It takes effect at once, and so before files that still wait for their restart.
-            groups.insert(len(groups) - waiting, _UndoGroup([task], []))
+            groups.insert(len(groups) - awaits_restart, _UndoGroup([task], []))
         else:
             needed = changed or files is not None
             inner = reverse_tasks(task.inner, begun, changed=needed)
@@ -224,12 +224,13 @@ def _has_inverse(action: Action) -> bool:
 
 
 def _reloads(action: Action) -> bool:
+    # A command that is its own undo, such as `systemctl daemon-reload`, only activates files.
     return isinstance(action, Reload) or (isinstance(action, Execute) and action.undo == action.do)
 
 
 class _UndoGroup(NamedTuple):
     changes: list[Task]
-    activations: list[Task]
+    activations: list[Task]  # the reloads and restarts that make the changes take effect
 
     def backwards(self) -> list[Task]:
         """Returns the undo order. The node restarted last comes first: it may be the one that is down."""
@@ -317,7 +318,7 @@ def _check_action(action: Action) -> Iterator[str]:
 
 def _check_install(action: Install) -> Iterator[str]:
     content, is_text = action.content, action.path in TEXT_FILES
-    if isinstance(content, NewKey if is_text else TextEdit) or not (
+    if isinstance(content, NewKey if is_text else TextEdit) or not (  # wrong kind of content
         is_text or _KEY.fullmatch(action.path)
     ):
         yield f"hadoctor does not write {action.path!a:.200}"
@@ -331,8 +332,8 @@ def _check_install(action: Install) -> Iterator[str]:
 
 def _matches_any(patterns: tuple[str, ...], command: Argv) -> bool:
     line = " ".join(command)
-    plain = tuple(line.split(" ")) == command
-    return plain and any(re.fullmatch(pattern, line, re.ASCII) for pattern in patterns)
+    no_blanks = tuple(line.split(" ")) == command
+    return no_blanks and any(re.fullmatch(pattern, line, re.ASCII) for pattern in patterns)
 
 
 class RunState(Enum):
@@ -458,5 +459,6 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
 
 
 _RANKS = {RunState.UNDOING: 1, RunState.STUCK: 1, RunState.DONE: 2, RunState.UNDONE: 3}
-"""No single node can reopen a finished run: an undo only begins when all nodes have stored it."""
+"""The copy with the highest rank wins. Undoing ranks below DONE, so one node cannot reopen a finished run: an
+undo only begins when all nodes have stored UNDOING."""
 _EMPTY = Rollout((), (), Disruption.NONE)

@@ -62,8 +62,8 @@ def read_runs(sessions: Sessions) -> list[RolloutRun]:
         with suppress(RefusedError, LoadError):
             stored[name] = load(dict[str, bytes], sessions.ask(name, "records"), "the records")
     return [
-        run._replace(doubt=run.doubt or f"the records on {silent[0]} cannot be read")
-        if (silent := [node for node in sessions.reached(run.rollout.nodes) if node not in stored])
+        run._replace(doubt=run.doubt or f"the records on {unread[0]} cannot be read")
+        if (unread := [node for node in sessions.reached(run.rollout.nodes) if node not in stored])
         else run
         for run in merge_records(stored)
     ]
@@ -108,19 +108,19 @@ def resume(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Noti
 def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     """Judges the undo of a finished run like a new one. Raises RefusedError."""
     refuse(filter(None, [_why_blocked(run, sessions)]))
-    gate, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
+    judge, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
     if run.open:
-        return gate.rest(run._replace(state=RunState.UNDOING))._replace(objections=())
-    refuse((*_unfinished_runs(sessions), *gate.status.lost.values()))
+        return judge.rest(run._replace(state=RunState.UNDOING))._replace(objections=())
+    refuse((*_unfinished_runs(sessions), *judge.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")
-    acting = (*gate.status.running(PACEMAKER), *gate.status.running(SBD))
-    if not run.quorate and any(gate.status.nodes[name].quorate for name in acting):
+    acting = (*judge.status.running(PACEMAKER), *judge.status.running(SBD))
+    if not run.quorate and any(judge.status.nodes[name].quorate for name in acting):
         raise RefusedError("the cluster had no quorum before, and would stop its services again")
     for number, action, _ in all_tasks(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
-    return gate.whole_run(tasks, run.identity)
+    return judge.whole_run(tasks, run.identity)
 
 
 def undo_run(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
@@ -198,6 +198,7 @@ def _give_up(runner: TaskRunner, why: str, *, final: bool = False) -> RunOutcome
 
 
 def _remains(run: RolloutRun) -> Iterator[str]:
+    """Yields the effects of a run that its undo does not remove."""
     for number, action, _ in all_tasks(tasks_of(run.rollout)):
         if number in run.forward.begun and isinstance(action, Start):
             yield f"what was started on {listed(action.nodes)} keeps running"
@@ -237,7 +238,7 @@ class TaskRunner:
         self.sessions = sessions
         self.notify = notify
         self.monitor = RunMonitor(sessions, run.rollout.nodes, accepted, notify)
-        self._alone: frozenset[str] = frozenset()
+        self._alone: frozenset[str] = frozenset()  # nodes that will not rejoin after a restart
 
     @property
     def is_undoing(self) -> bool:
@@ -288,7 +289,7 @@ class TaskRunner:
         self.notify(message)
 
     def _prepare(self, task: Task) -> None:
-        """Stages the files before anything stops. Checks only the first, as later ones may need it."""
+        """Stages a task's files before anything stops. Checks only the first: later checks may need it."""
         for position, file in enumerate(
             sub for sub in all_tasks([task]) if isinstance(sub.action, Install)
         ):
@@ -328,8 +329,8 @@ class TaskRunner:
             steps.install_file(*arguments)
 
     def _pass_gate(self, task: Task, *, patient: bool = False) -> Prediction:
-        undoing = self.run.identity * self.is_undoing
-        return self.monitor.pass_gate(lambda gate: gate.tasks([task], undoing), patient=patient)
+        undoing = self.run.identity * self.is_undoing  # the ID for an undo, else empty
+        return self.monitor.pass_gate(lambda judge: judge.tasks([task], undoing), patient=patient)
 
     def _run_simple(self, task: Task) -> None:
         action, monitor = task.action, self.monitor

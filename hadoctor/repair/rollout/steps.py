@@ -154,6 +154,7 @@ def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install)
 
 def check_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
     if isinstance(action.content, TextEdit):
+        # `content[:]` is both texts: an interrupted run may already have installed the new one.
         monitor.sessions.ask_all(action.nodes, "holds", action.path, action.content[:])
     if action.check:
         monitor.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE_ARG)
@@ -186,7 +187,7 @@ def _fetch_key(
 
 def stop(monitor: RunMonitor, action: WhileStopped) -> None:
     """Stops each unit on all of the nodes before the next one."""
-    # Unless Pacemaker keeps running elsewhere, it must find all nodes.
+    # The fallback service starts Pacemaker once all nodes are members; or two, if it runs on elsewhere.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
     members = len(monitor.nodes) if full_stop else 2
     monitor.sessions.ask_all(action.nodes, "arm_start", action.units, members)
@@ -253,6 +254,7 @@ def _running(action: WhileStopped, units: tuple[str, ...], status: ClusterStatus
 
 
 def _absent(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
+    """Returns why the nodes have not joined yet. Raises RefusedError if one is lost or has no corosync."""
     refuse(why for name, why in status.lost.items() if name in action.nodes)
     down = (name for name in action.nodes if name not in status.running(COROSYNC))
     refuse(f"corosync is not running on {name}" for name in down)

@@ -63,7 +63,7 @@ class Store:
             self._keep(identity, f"{number:d}.json", json.dumps(saved).encode())
         self.untouched(identity, number, path)
         attrs = FileAttributes(mode, os.geteuid(), os.getegid(), file.attributes if file else {})
-        if file and mode & 0o077:
+        if file and mode & 0o077:  # a public mode, so not a secret
             attrs = FileAttributes.like(file.saved(""))._replace(modified=None)
         if not file or file.data != new:
             disk.put_file(path, _draft(identity), new, attrs)
@@ -154,6 +154,5 @@ def starting(units: list[str], members: int) -> list[str]:
 
 
 def forget() -> None:
-    """Deletes the script that `starting` wrote."""
     if os.path.lexists(_SCRIPT_PATH):
         disk.remove(_SCRIPT_PATH)
