@@ -68,6 +68,8 @@ _COMMAND_HEADINGS = (
     ("corosync_status.txt", r"# (.+)"),
     ("quorum_qdevice_qnetd.txt", r"##### (\w+ status) #####"),
 )
+"""The files that hold the output of several commands, each with a pattern for the line that names a
+command."""
 
 
 def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
@@ -82,7 +84,9 @@ def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
     }
     for name, heading in _COMMAND_HEADINGS:
         outputs.update((command_name(title), body) for title, body in sections(text(name), heading))
+    # Only Pacemaker's crm_report writes `.env` and records `uname -n`.
     is_crmsh = not tree.get(".env") and "uname_-n" not in outputs
+    # On a running node, a CIB with a status section is the live one.
     if not tree.get(f"{folder}/STOPPED") and "<node_state" in text("cib.xml"):
         outputs.setdefault("cibadmin_-Q", text("cib.xml"))
     copies = ((path, tree.get(f"{folder}/{name}")) for name, path in _NODE_PATH_BY_FILE.items())
@@ -98,6 +102,7 @@ def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
     if is_crmsh:
         outputs["sysinfo"] = _restore_linked_file(tree, folder, "sysinfo.txt")
         outputs["crm_mon"] = _restore_linked_file(tree, folder, "crm_mon.txt")
+    # Takes the first log that has lines of corosync.
     journal = max(map(text, _JOURNALS), key=lambda log: "corosync[" in log)
     return CollectedNode(
         (outputs.get("uname_-n") or outputs.get("hostname") or folder).strip(),
@@ -123,6 +128,7 @@ def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[fl
     file = tree.get(f"{folder}/sysstats.txt")
     written = file.stat.modified if file and file.stat else 0
     match = re.search(r"LOG_END=(\d{10})\b", tree.text(".env"))
+    # crm_report's `.env` has the end of the reported period, in seconds since the epoch.
     end = int(match[1]) if match else 0
     zone = stated_zone("", journal)
     if zone is None:
@@ -131,11 +137,14 @@ def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[fl
 
 
 def _uptime_zone(sysstats: File | None, written: float) -> int:
-    """Returns the time zone from the output of `uptime`. A stopped node reports no date, only that time of
-    day."""
+    """Returns the time zone by comparing the time of day that `uptime` printed in sysstats.txt with
+    `written`, the modification time of that file. This is for a stopped node, whose other outputs have no
+    date."""
     match = sysstats and re.search(rb" (\d\d):(\d\d):\d\d +up ", sysstats.data)
     if not match:
         return 0
+    # Without a date, the difference is only known modulo one day (86400 s). It is taken to be between -11 h
+    # (39600 s) and +13 h.
     ahead = (int(match[1]) * 3600 + int(match[2]) * 60 - written + 39600) % 86400 - 39600
     return infer_zone(written + ahead, written)
 
@@ -147,6 +156,7 @@ def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
     analysis.txt."""
     path = f"{folder}/{name}"
     text = tree.text(path)
+    # A report with a single node folder has no other node's file that the link could point to.
     if (
         not tree.files.get(path, File()).link
         or sum(map(bool, map(tree.names, tree.names("")))) == 1
@@ -158,6 +168,7 @@ def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
     for title, diff in sections(analysis, r"\+\+\+ (.*)"):
         if title.partition("\t")[0].strip('"').endswith(f"/{path}"):
             return _apply_diff(text, diff)
+    # analysis.txt says "PATH does not exist" if the node lacked the file.
     return "" if f"/{path} does" in analysis else text
 
 
@@ -218,7 +229,8 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
         if path.count("/") == 1
     }
     report = tree.below(SOS_CLUSTER_REPORT)
-    inner = read_cluster_report(report, next(filter(report.names, report.names("")), ""))
+    # sos runs crm_report, whose first non-empty folder is this node's. It fills in what sos itself lacks.
+    cluster_report = read_cluster_report(report, next(filter(report.names, report.names("")), ""))
     version = tree.get("version.txt")
     version_stat = version.stat if version else None
     # Someone who unpacks and repacks a report becomes the owner of all files.
@@ -228,25 +240,31 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
         for path, file in tree.files.items()
     }
     moved = {
-        usual: file for usual, other in _ALTERNATIVE_LOG_PATHS.items() if (file := tree.get(other))
+        usual: file
+        for usual, alternative in _ALTERNATIVE_LOG_PATHS.items()
+        if (file := tree.get(alternative))
     }
-    journal = _best_system_log(tree, outputs) or inner.journal
+    journal = _best_system_log(tree, outputs) or cluster_report.journal
     status = outputs.get("timedatectl", "")
     utc = wall_time(outputs.get("date_--utc", "")) or wall_time(
         field_value(status, "Universal time")
     )
-    taken = utc or inner.taken or (version_stat.modified if version_stat else 0)
+    taken = utc or cluster_report.taken or (version_stat.modified if version_stat else 0)
     zone = stated_zone(status, journal)
     if zone is None:
-        zone = infer_zone(wall_time(outputs.get("date", "")), taken) or inner.zone
-    names = (tree.text("proc/sys/kernel/hostname"), outputs.get("hostname", ""), inner.name)
+        zone = infer_zone(wall_time(outputs.get("date", "")), taken) or cluster_report.zone
+    names = (
+        tree.text("proc/sys/kernel/hostname"),
+        outputs.get("hostname", ""),
+        cluster_report.name,
+    )
     node = CollectedNode(
         next(filter(None, names), tree.text("etc/hostname")).strip(),
         "sos report",
         taken,
         zone,
-        Tree({**inner.files.files, **moved, **files}),
-        {**inner.outputs, **outputs},
+        Tree({**cluster_report.files.files, **moved, **files}),
+        {**cluster_report.outputs, **outputs},
         journal,
     )
     return repair_cleaned_report(node) if is_cleaned(node, label) else node
@@ -255,6 +273,7 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
 def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
     """Returns the journal or system log that has the most lines of corosync."""
     journals = {name: text for name, text in outputs.items() if name.startswith("journalctl")}
+    # In reverse order, the previous boot (`--boot_-1`) comes before the current one.
     boots = sorted((name for name in journals if "--boot" in name), reverse=True)
     candidates = (
         *journals.values(),
@@ -262,7 +281,8 @@ def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
         tree.text("var/log/messages"),
         tree.text("var/log/syslog"),
     )
-    # A journal that is not stored on disk begins after the node was fenced.
+    # The journal is not always the best: if it is not stored on disk, it begins at the last boot, and so
+    # lacks the time before the node was fenced.
     return max(candidates, key=lambda text: (text.count("corosync["), len(text)))
 
 
@@ -284,6 +304,7 @@ def condense_topic_file(content: Iterable[bytes]) -> Iterator[bytes]:
     in full."""
     for _, numbered in groupby(_number_sections(content), itemgetter(0)):
         pieces = map(itemgetter(1), numbered)
+        # The second line of a section names its file or command, and may be in the second piece.
         start = b"".join(islice(pieces, 2))
         if _LOG_SECTION.match(start) and start.count(b"\n") > 1:
             heading, title, log = start.split(b"\n", 2)
@@ -298,6 +319,8 @@ def _number_sections(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
     for chunk in content:
         data = partial_line + chunk
         end = data.rfind(b"\n") + 1 or len(data)
+        # The newline in front lets a section start at the first byte of the chunk. It is removed again
+        # below, as is the newline that is added to the last piece.
         (continued, *new_sections), partial_line = (
             (b"\n" + data[:end]).split(b"\n" + _SECTION_START),
             data[end:],
@@ -325,6 +348,8 @@ def read_supportconfig(tree: Tree) -> CollectedNode:
             elif kind in ("Configuration", "Log") and "not found" not in remark:
                 files.setdefault(path.lstrip("/"), File(body.encode()))
     for name, value in re.findall(r"(?m)^(net\.\S+) = (.*)", outputs.get("sysctl_-a", "")):
+        # A sysctl's name has dots where its path has slashes, and the other way round (as in the VLAN
+        # `eth0.5`).
         files[f"proc/sys/{name.translate(str.maketrans('./', '/.'))}"] = File(value.encode())
     journal = tree.text("messages.txt")
     status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
@@ -371,7 +396,8 @@ def find_nodes(tree: Tree, path: str) -> Iterator[CollectedNode]:
     yield from supportconfigs.values()
     for top, name in map(split, sorted(report_folders)):
         node = read_cluster_report(tree.below(top), name)
-        # supportconfig includes any crm report of the last 30 days.
+        # supportconfig includes any crm report of the last 30 days, so the report is only used if both were
+        # collected at about the same time.
         enclosing = supportconfigs.get(split(top)[0])
         if enclosing is None or abs(enclosing.taken - node.taken) <= SAME_STATE_SECONDS:
             yield node

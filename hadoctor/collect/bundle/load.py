@@ -39,6 +39,8 @@ kept."""
 PATH_MAX = 1024
 NESTING_MAX = 2
 _NODE_FOLDER = re.compile(r"/(?:etc|var|usr|sos_commands)/")
+"""Folders with a node's own files. An archive in one of them is not a nested bundle, and is not
+unpacked."""
 _SCHEDULER_INPUT = re.compile(f"/pengine/{SCHEDULER_INPUT_NAME}$")
 _SAVED_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
 _FILES, _LOGS, _TOPICS = (
@@ -70,6 +72,8 @@ def load(path: str) -> tuple[Tree, list[str]]:
                     "the compression method is not supported: unpack the archive first"
                 )
             elif size <= FILE_MAX:
+                # A single file may hold saved facts. `diagnosis.bundles` looks for those in files that end
+                # with `.json`.
                 kept.files[".json"] = File(file.read(FILE_MAX))
     kept.count(_max_link_growth(kept.files))
     return Tree(kept.files | {name: file for _, name, file in kept.inputs}), kept.problems
@@ -82,6 +86,8 @@ class _KeptFiles:
         self.files: dict[str, File] = {}
         self.problems: list[str] = []
         self.inputs: list[tuple[tuple[float, int, int], str, File]] = []
+        """A heap of the scheduler's inputs, the oldest on top. Each is (sort key, path, file), and the key
+        is (modification time, number in the name, order of arrival)."""
         self._order = count()
         self._size = self._inputs_size = 0
 
@@ -152,8 +158,8 @@ class _KeptFiles:
 
 
 def _make_file(entry: ArchiveEntry, data: bytes) -> File:
-    state = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
-    return File(data, state)
+    file_stat = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
+    return File(data, file_stat)
 
 
 def _read_content(entry: ArchiveEntry) -> bytes | None:
@@ -179,6 +185,7 @@ def _max_link_growth(files: dict[str, File]) -> int:
         name = os.path.basename(path)
         sizes[name] = max(sizes[name], len(file.data))
         links += [(name, os.path.basename(os.path.normpath(file.link)))] if file.link else []
+    # Each of the LINKS_MAX passes carries the sizes one step further along a chain of links.
     for name, target in links * LINKS_MAX:
         sizes[name] = max(sizes[name], sizes[target])
     return sum(sizes[target] for _, target in links)

@@ -42,7 +42,8 @@ def answer_sbd(node: CollectedNode, device: str, action: str) -> CommandResult |
     """Answers `sbd -d DEVICE ACTION`, where `action` is `dump` or `list`. Returns None if the bundle has no
     answer.
 
-    crm report has one output for all disks together."""
+    crm report has one output for all disks together. Its slots cannot be assigned to a disk here, so it
+    answers `list` only if it has a single disk."""
     device_output = node.outputs.get(command_name(f"sbd -d {device} {action}"))
     text = device_output or node.outputs.get("sbd_dump_list", "").partition("\n# crm ")[0]
     dumps = dict(sections(text, r"==Dumping header on disk (\S+)"))
@@ -76,7 +77,8 @@ def read_plain_fence_history(lines: Iterable[str]) -> FenceHistory:
             when[:40] if when[:1].isdigit() else "",
             reason[1] if reason else "",
         )
-        # That later attempt is only listed on request.
+        # Such a failure is left out, because the output lists the successful attempt only on request. The
+        # failure would then look like the last result for its target.
         if "a later attempt succeeded" not in details:
             events.append(event)
     return newest_first(dict.fromkeys(events))
@@ -94,6 +96,7 @@ def recorded_fence_history(node: CollectedNode, logged: Sequence[Event]) -> Fenc
     if events or text.startswith("0 events found"):
         return FenceHistory(tuple(events))
     for entry in sorted(logged, key=lambda event: event.time):
+        # The event `pacemakerd` is a start of Pacemaker.
         if entry.kind == "pacemakerd":
             events.clear()
         elif entry.time and entry.kind in ("fenced", "not fenced"):
@@ -104,7 +107,8 @@ def recorded_fence_history(node: CollectedNode, logged: Sequence[Event]) -> Fenc
                     values["target"], values["action"], status, values.get("by", ""), "", when
                 )
             )
-    # The log does not show whether earlier events have been cleaned up.
+    # Keeps only the latest event for each target, as the log does not show whether somebody has cleaned up
+    # the earlier ones.
     latest = {event.target: event for event in events}
     return FenceHistory(tuple(reversed(latest.values()))) if events else NOT_COLLECTED
 
@@ -119,7 +123,7 @@ def processes(node: CollectedNode) -> Iterator[ProcessInfo]:
     """Yields the processes in the recorded output of ps, without zombies."""
     text = node.output("ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", having="PID")
     head, *lines = (text or "").strip().split("\n")
-    # The start time has five words.
+    # The start time has five words (`Mon Mar 3 10:00:00 2025`), so its heading is padded to five columns.
     columns = head.replace("STARTED", "STARTED . . . .").split()
     for line in lines:
         row = dict(zip(columns, line.split(None, len(columns) - 1), strict=False))
@@ -171,6 +175,7 @@ def spaces(node: CollectedNode) -> dict[str, Space]:
 def _read_df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
     """Yields each mount point in the output of df, with its total and free amount in KiB or inodes."""
     for words in map(str.split, (text or "").splitlines()):
+        # Counted from the end, the columns are mount point, percentage, free, used and total.
         if len(words) >= 5 and words[-2].endswith("%"):
             matches = filter(None, map(_SIZE.fullmatch, (words[-5], words[-3])))
             sizes = [int(float(match[1]) * 1024 ** "KMGTP".index(match[2])) for match in matches]
@@ -240,6 +245,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     for entry in read_main_table(table, address.family):
         start, _, bits = entry.destination.partition("/")
         base, max_length = parse(start), BITS[address.family]
+        # The kernel prefers the longest prefix, and then the lowest metric.
         length = 0 if start == "default" else min(number(bits), max_length) if bits else max_length
         if not isinstance(base, Literal) or network(base, length) == network(address, length):
             candidates.append(((length, -entry.metric), entry))
@@ -265,6 +271,7 @@ class RecordedUnits:
             for name in block.get("Names", block.get("Id", "")).split()
         }
         self.known = bool(self._files and self._loaded)
+        """Whether the bundle has both the list of unit files and the properties of the loaded units."""
 
     def show(self, names: Sequence[str]) -> str | None:
         """Returns the output of `systemctl show` for these units, or None if the bundle lacks the data."""
@@ -279,6 +286,8 @@ class RecordedUnits:
 
     def processes(self) -> Iterator[ProcessInfo]:
         """Yields the main processes of the services, for a bundle without the output of ps."""
+        # Yields nothing unless the unit of corosync was recorded. `BundleWorld` then reports the processes
+        # as unknown, instead of corosync as stopped.
         for unit in self._loaded.values() if "corosync.service" in self._loaded else ():
             path = unit.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
             if pid := number(unit.get("MainPID")):
@@ -295,6 +304,8 @@ class RecordedUnits:
         state = self._files.get(name)
         if state in (None, "alias"):
             return {"LoadState": "not-found"}
-        # systemd unloads a unit that is stopped and that nothing refers to.
+        # The unit has a file, but is not among the loaded ones. systemd unloads a unit that is stopped and
+        # that nothing refers to, so a disabled or masked one is inactive. For any other, the state is left
+        # unknown.
         active = "inactive" if state in ("disabled", "masked") else ""
         return {"LoadState": "loaded", "UnitFileState": state or "", "ActiveState": active}

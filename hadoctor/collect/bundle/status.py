@@ -52,6 +52,8 @@ class CibStatus:
             name for name, node in self._configured.items() if node.get("type") != "remote"
         ]
         self._histories: dict[str, list[tuple[str, Element, ResourceHistory]]] = {}
+        """By resource ID, an entry for each node: its name, the lrm_resource element, and the state that
+        results from the operations in it."""
         for name, state in self._states.items():
             for resource in _descendants(state, "lrm", "lrm_resources", "lrm_resource"):
                 self._histories.setdefault(_strip_instance_number(resource.id), []).append(
@@ -167,7 +169,11 @@ class CibStatus:
         )
 
     def _member_state(self, name: str) -> NodeState:
-        """Returns the state of a cluster node, as opposed to a remote node."""
+        """Returns the state of a cluster node, as opposed to a remote node.
+
+        In its node_state element, `in_ccm` says whether it is in corosync's membership, `crmd` whether its
+        controller runs, `join` whether it has joined the DC, and `expected` whether it should be a
+        member."""
         node, state = self._base_node_state(name, self._configured[name].id), self._states.get(name)
         if state is None or state.get("in_ccm") is None:
             unseen_is_unclean = boolean(self._property("startup-fencing")) is not False
@@ -179,6 +185,7 @@ class CibStatus:
             return node._replace(online=in_ring and running and joined, unclean=crashed)
         if node.leaving:
             return node._replace(online=running)
+        # The attribute `terminate` is a request to fence the node.
         requested = in_ring and _is_set(self._attributes(name).get("terminate"))
         if requested or state.get("join") == "banned" or (expected and not (in_ring and running)):
             return node._replace(online=in_ring, unclean=True)
@@ -192,7 +199,8 @@ class CibStatus:
                 node = self._nodes.get(name)
                 if not node or node.online or node.maintenance or history.role == "Stopped":
                     continue
-                # The connection to a remote node may just be moving.
+                # A remote node is also offline while its connection resource moves, so it only counts as
+                # lost if that resource has failed.
                 lost = node.type == "member" or any(
                     connection.failed for _, _, connection in self._active_on(name)
                 )
@@ -211,14 +219,15 @@ class CibStatus:
     def _active_on(self, resource: str) -> Iterator[tuple[NodeState, Element, ResourceHistory]]:
         """Yields each node on which a resource counts as active, with its lrm_resource element and its
         history there."""
-        known = self._pacemaker.resources.get(resource)
-        # Pacemaker does not stop an unmanaged resource when its node leaves.
-        stays = known is not None and not self._stopped_state(known, []).managed
+        configured = self._pacemaker.resources.get(resource)
+        # Pacemaker does not stop an unmanaged resource when its node leaves, so it still counts as active
+        # there.
+        unmanaged = configured is not None and not self._stopped_state(configured, []).managed
         for name, element, history in self._histories.get(resource, ()):
             node = self._nodes.get(name)
             if (
                 node
-                and (node.online or node.unclean or node.maintenance or stays)
+                and (node.online or node.unclean or node.maintenance or unmanaged)
                 and history.role != "Stopped"
             ):
                 yield node, element, history
@@ -284,6 +293,7 @@ class CibStatus:
 
     def _orphans(self) -> Iterator[ResourceState]:
         """Yields the active resources that are no longer configured."""
+        # Pacemaker creates the resources of a bundle itself, with IDs that begin with the bundle's ID.
         implicit = tuple(
             f"{resource.id}-" for resource in self._pacemaker.top if resource.kind == "bundle"
         )
@@ -338,8 +348,8 @@ def _strip_instance_number(instance: str) -> str:
 
 
 def _is_set(value: str | None) -> bool:
-    """Returns whether a node's flag, such as in_ccm or crmd, is true. Pacemaker 2.1.7 and later write the
-    time since when it is true."""
+    """Returns whether a node's flag, such as in_ccm or crmd, is true. Instead of `true` or `online`,
+    Pacemaker 2.1.7 and later write the time since which the flag is true, or 0."""
     return value == "online" or number(value) > 0 or bool(boolean(value or ""))
 
 
@@ -347,7 +357,9 @@ def _is_set(value: str | None) -> bool:
 
 OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
 _DEGRADED = {190: OK, 191: PROMOTED}
+"""The return codes for "running, but degraded", each with the code that Pacemaker treats it as."""
 _STATUSES = {"0": "complete", "2": "Timed Out", "3": "NOT SUPPORTED", "7": "Not installed"}
+"""The texts for the values of `op-status`."""
 _PENDING, _CANCELLED = "-1", "1"
 _ROLE_AFTER = {"stop": "Stopped", "migrate_to": "Stopped", "promote": "Promoted"}
 _ROLE_DURING = {
@@ -365,8 +377,11 @@ class ResourceHistory(NamedTuple):
     failed: Failure | None = None
     """The failure from which the resource has not recovered."""
     failures: tuple[Failure, ...] = ()
+    """The latest failures, including those from which the resource has recovered."""
     unfit: tuple[Failure, ...] = ()
+    """The failed probe that keeps the resource off this node, if there is one; see UNFIT_CODES."""
     pending: bool = False
+    """Whether an operation has no result yet."""
 
 
 def replay_operations(resource: Element, node: str) -> ResourceHistory:
@@ -388,6 +403,7 @@ def replay_operations(resource: Element, node: str) -> ResourceHistory:
                 _STATUSES.get(status, "Error"),
                 number(operation.get("interval")),
             )
+            # A transition key is ACTION:TRANSITION:EXPECTED_CODE:UUID.
             expected = "".join((operation.get("transition-key") or "").split(":")[2:3])
             state = _apply_result(state, result, number(expected))
     return state
@@ -397,6 +413,7 @@ def _operation_order(operation: Element) -> tuple[bool, int, int, bool]:
     """Returns the key that sorts operations by time. The call ID is not enough, as a recurring monitor
     keeps it when it fails."""
     call, changed = operation.get("call-id"), operation.get("last-rc-change")
+    # A pending operation has the call ID -1, and comes last.
     return call == "-1", number(call), number(changed), "_last_failure_" in operation.id
 
 
@@ -414,7 +431,8 @@ def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> Res
         role = "Promoted" if promoted else "Started" if state.role == "Stopped" else state.role
         if result.task in ("stop", "demote"):
             role = "Started"
-        # The last failure is recorded twice.
+        # The CIB has the last failure twice, as the operation itself and as `…_last_failure_0`, so
+        # duplicates are dropped. At most ten failures are kept.
         failures = tuple(dict.fromkeys((*state.failures[-9:], result)))
         return state._replace(role=role, failed=result, failures=failures)
     if not monitor:

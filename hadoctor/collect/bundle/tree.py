@@ -62,7 +62,8 @@ class Tree:
         """Returns the paths of all files below a folder, relative to that folder."""
         if not folder:
             return self.paths
-        # "0" sorts right after "/".
+        # The sorted paths below the folder run from `folder/` up to `folder0`, because "0" is the character
+        # after "/".
         start, end = (bisect_left(self.paths, folder + mark) for mark in "/0")
         return [path[len(folder) + 1 :] for path in self.paths[start:end]]
 
@@ -108,6 +109,7 @@ class CollectedNode(NamedTuple):
     journal: str = ""
     """The text of the journal, or of the system log if there is no journal."""
     cleaned: bool = False
+    """Whether `sos clean` has replaced the names and addresses."""
 
     def output(self, *patterns: str, having: str = "") -> str | None:
         """Returns the first output whose name matches one of the patterns and that contains `having`.
@@ -168,14 +170,17 @@ def is_cleaned(node: CollectedNode, label: str) -> bool:
     if "-obfuscated" in label or "obfuscateddomain" in text:
         return True
     addresses = node.output("ip_-d_address") or text
+    # `sos clean` names hosts host0, host1 …, and takes the new networks from 100.0.0.0, 101.0.0.0 and so
+    # on.
     return bool(re.fullmatch(r"host\d+", node.name) and re.search(r"\b10\d\.0\.\d+\.\d", addresses))
 
 
 def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
     """Returns the node without the prefix lengths that `sos clean` has added to addresses.
 
-    The replaced networks do not keep their relations, so routes are dropped, and firewall rules with
-    addresses become uncertain."""
+    An address that was inside a network need not be inside it after both are replaced. So the outputs of
+    `ip` are dropped, and the addresses in firewall rules become a word that cannot be evaluated, which
+    makes those rules uncertain."""
     outputs = {}
     for name, text in node.outputs.items():
         if re.match(r"nft|ip6?tables", name):
@@ -183,6 +188,8 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
         elif not name.startswith("ip_"):
             outputs[name] = _WITH_LENGTH.sub(r"\1", text)
     texts = {path: _WITH_LENGTH.sub(r"\1", node.files.text(path)) for path in _FILES_WITH_ADDRESSES}
+    # The node's addresses are only kept if they were replaced consistently: one of them, besides the
+    # loopback address, is still in corosync.conf or /etc/hosts.
     addresses = node.output("ip_-d_address") or ""
     own_addresses = set(re.findall(rf"inet6? ({_ADDRESS})/", addresses))
     if own_addresses & set(re.findall(_ADDRESS, texts[CONF_FILE] + texts["etc/hosts"])) - {
@@ -190,7 +197,8 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
     }:
         outputs["ip_-d_address"] = addresses
     files = {path: File(text.encode()) for path, text in texts.items() if text}
-    # If the scheduler's inputs are left, their real names and addresses would look like changes.
+    # The scheduler's inputs are dropped, because they still have the real names and addresses.
+    # `probe.changes.cib` would compare them with the cleaned CIB, and report the differences as changes.
     kept = {
         path: file
         for path, file in node.files.files.items()
@@ -202,7 +210,9 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
 # The logs in a bundle, which are text in several formats.
 
 SEARCHED_MAX = 32 * MIB
+"""Maximum number of bytes to search at the end of a log."""
 OLDER_LINES_MAX = 2 * MIB
+"""The number of bytes after which no more lines are taken from before the log's last TAIL_BYTES."""
 _DAEMONS = "corosync|pacemaker|sbd|crmd|pengine|stonith-ng|lrmd|chronyd|kernel|audit"
 _RELEVANT = re.compile(_DAEMONS.encode())
 _CLUSTER_LINE = re.compile(
@@ -212,7 +222,8 @@ _CLUSTER_LINE = re.compile(
 
 
 def condense_log(content: Iterable[bytes]) -> bytes:
-    """Returns the end of a log in full, preceded by only the cluster's notices from the time before."""
+    """Returns the last TAIL_BYTES of a log in full. Of the time before, it keeps only the lines that
+    mention one of `_DAEMONS` and are not of the level `info`."""
     chunks: deque[bytes] = deque()
     size = 0
     for chunk in content:

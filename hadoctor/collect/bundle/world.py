@@ -43,6 +43,8 @@ class BundleWorld(DirectWorld):
     def __init__(self, node: CollectedNode, events: Sequence[Event]) -> None:
         self._node = node
         self.units = RecordedUnits(node)
+        # If ps shows no start time, the log provides it: the event for the start of corosync or pacemakerd
+        # has the name of that process as its kind.
         starts = {event.kind: event.time for event in sorted(events, key=lambda event: event.time)}
         self._processes = sorted(
             (
@@ -62,6 +64,7 @@ class BundleWorld(DirectWorld):
             or field_value(node.output("sysinfo"), "Kernel release"),
             "/etc/machine-id": field_value(node.output("hostnamectl.*"), "Machine ID"),
         }
+        """The contents of files that the bundle may lack, derived from its other data."""
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
         if file := self._node.files.get(path):
@@ -81,14 +84,17 @@ class BundleWorld(DirectWorld):
         return NOT_COLLECTED
 
     def stat(self, path: str) -> FileStat | Unknown:
-        """Returns the attributes of a file. If the bundle has lost its owner and mode, harmless ones are
-        returned, and the diagnosis lists the affected rule as not fully checked."""
+        """Returns the attributes of a file. If the bundle has lost its owner and mode, the file appears as
+        readable by root only, so that no rule reports its permissions. For the authkey,
+        `diagnosis.bundles.undecided_rules` then lists SEC003 as not fully checked."""
         if file := self._node.files.get(path):
             return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
         installed = path in _PACKAGE_BY_PROGRAM and outputs.package_version_lines(
             self._node, [_PACKAGE_BY_PROGRAM[path]]
         )
-        # Probes look at these before they ask systemd or sbd, whose answers then decide.
+        # Bundles do not contain these paths, but probes check that they exist: a program to see whether it
+        # is installed, /run/systemd/system before they run systemctl, and a device before they run sbd. The
+        # last two always seem to exist, so that the recorded output of the command decides.
         if installed or path == "/run/systemd/system" or path.startswith("/dev/"):
             return FileStat("other", 0, "root", "root", 0, self.now())
         return NOT_COLLECTED
@@ -97,7 +103,11 @@ class BundleWorld(DirectWorld):
         return path
 
     def names(self, folder: str) -> tuple[str, ...] | Unknown:
-        # The drop-ins of a unit that is not loaded would look as if systemd had missed them.
+        # `systemd._has_unread_drop_in` compares the files in a unit's `.service.d` folder with the
+        # DropInPaths that systemd reports, and SYS029 asks for a daemon-reload if one is not among them. A
+        # bundle has no DropInPaths for a unit that was not loaded, so all of its drop-ins would be
+        # reported. The folders of loaded units are hidden as well; for them, only systemd's
+        # NeedDaemonReload counts.
         names = () if folder.endswith(".service.d") else self._node.files.names(folder)
         return names or NOT_COLLECTED
 
@@ -112,6 +122,7 @@ class BundleWorld(DirectWorld):
         """Returns the result of a command, or only its output if it succeeded, or None if the bundle has no
         answer."""
         node, line = self._node, " ".join(command)
+        # First the commands whose recordings the probes declare in their READS; see `gather.Recorded`.
         for entry in declared("READS"):
             if isinstance(entry, Recorded) and entry.line == line:
                 text = node.output(*output_names(entry), having=entry.having)
@@ -159,6 +170,7 @@ class BundleWorld(DirectWorld):
         """Returns at once, as nothing changes in a bundle."""
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
+        # A bundle has no journalctl to run, and no resolver whose delay could be measured.
         replaced: dict[object, Callable[..., Any]] = {
             read_journal: self._last_run,
             tasks.timed_resolve: lambda _, name: (self.resolve(name), 0.0),
@@ -167,12 +179,18 @@ class BundleWorld(DirectWorld):
         return answer(self, *arguments)
 
     def _last_run(self, *arguments: Any) -> LogExcerpt | Unknown:
-        """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which probes
-        call on a bundle only for that purpose."""
+        """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which on a
+        bundle only `systemd._last_lines` calls.
+
+        A journal in text form has no invocation IDs, so the lines are selected by the ID of the main
+        process."""
+        # The arguments of `read_journal` end with `matches`, `max_lines` and `clues`. The only match is
+        # `_SYSTEMD_INVOCATION_ID=…`.
         *_, (match,), max_lines, _ = arguments
         node, pid = self._node, self.units.main_pid(match.partition("=")[2])
         if not pid or not node.journal:
             return NOT_COLLECTED
+        # Selects the lines that contain `[PID]: `, with 0 lines of context before each.
         records = tree.cluster_records(node, node.journal, {f"[{pid}]: ": 0})
         return LogExcerpt(
             tuple(record for record in records if record.pid == pid)[-max_lines:], node.zone

@@ -36,8 +36,7 @@ from hadoctor.facts.node.applications import (
     ServiceConfig,
     ServiceConfigs,
 )
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.cluster import plain as primitive_id
+from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, read_binds
 from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -88,23 +87,25 @@ def _used_agents(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[st
 def _find_agent_defect(world: World, agent: str, path: str) -> BrokenAgent | None:
     """Returns why an agent cannot run: it is not executable, or its interpreter is missing. Returns None
     otherwise."""
-    state = world.stat(world.real(path))
-    if isinstance(state, Unknown) or state.kind != "file":
+    file_stat = world.stat(world.real(path))
+    if isinstance(file_stat, Unknown) or file_stat.kind != "file":
         return None
     # Agents run as root, for whom any of the three bits is enough.
-    if not state.mode & 0o111:
-        return BrokenAgent(agent, path, state.mode)
+    if not file_stat.mode & 0o111:
+        return BrokenAgent(agent, path, file_stat.mode)
     script = world.read(path, 512)
     shebang = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
     program = shebang[1].decode("utf-8", "replace") if shebang else ""
     if program and is_absent(world, world.real(program)):
-        return BrokenAgent(agent, path, state.mode, program)
+        return BrokenAgent(agent, path, file_stat.mode, program)
     return None
 
 
 # Reads the state of DRBD; never brings a resource up or connects it.
 
 _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
+"""A device in /proc/drbd. The groups are: 1 minor number, 2 connection state, 3 and 4 the roles of this
+node and its peer, 5 and 6 their disk states."""
 
 
 def drbd(world: World) -> Drbd | Unknown:
@@ -228,6 +229,7 @@ def _check_database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
         return HanaDatabase(sid, None, None, hooks.why, hooks.why)
     else:
         database = database._replace(hooks=None, unread=hooks.why)
+    # The commands with which the hook reports the state of the replication to Pacemaker.
     commands = [
         f"/usr/sbin/crm_attribute -n hana_{sid.lower()}_site_srHook_{site} -v {state}"
         " -t crm_config -s SAPHanaSR"
@@ -260,8 +262,10 @@ def _read_hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
 
 
 def _is_script_missing(world: World, hook: HanaHook) -> bool:
-    """Returns whether a hook's script certainly does not exist. HANA also loads a compiled script, and
-    replaces variables in the path."""
+    """Returns whether a hook's script certainly does not exist.
+
+    HANA also loads a compiled script (`.pyc`), so `ls` must miss both files. HANA replaces variables in the
+    path, so a path with other characters than those of `_SCRIPT` is not checked."""
     if not re.fullmatch(_SCRIPT, hook.script) or not hook.path:
         return False
     result = world.run("ls", "-L", hook.script, f"{hook.script}c")
@@ -300,6 +304,8 @@ def _config_texts(world: World, program: str) -> Iterator[tuple[str, str]]:
     yield from main.items()
     for path in SERVICE_CONFIG_FILES[program]:
         folder, _, name = path.rpartition("/")
+        # Files such as `/etc/x/conf.d/*.conf` are only read if a main file mentions `conf.d/*.conf`, and so
+        # includes them.
         if "*" not in name or f"{folder.rpartition('/')[2]}/{name}" not in "".join(main.values()):
             continue
         names = world.names(folder)
@@ -355,7 +361,8 @@ def _expand_folder(world: World, location: str) -> list[str]:
 
 
 def host_names_and_addresses(world: World) -> Iterator[bytes]:
-    """Yields the names and addresses of this host, longest first."""
+    """Yields the names and addresses of this host, which `tasks.content_digest` ignores so that the files
+    of different nodes can be compared. The longest come first, so that none is replaced only in part."""
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     interfaces = own_interfaces(world)
     words = set()
@@ -376,9 +383,11 @@ def host_names_and_addresses(world: World) -> Iterator[bytes]:
 OCF_TRUE = ("yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON")
 """The shell function ocf_is_true accepts these words."""
 PRIMARY_SILENCE_MAX = 12
-"""An idle Redis primary pings every 10 s by default, but a dead link counts as up for 60 s."""
+"""Seconds without a message from a Redis primary after which its replica is unfit. An idle primary pings
+every 10 s by default. The link's status is not enough, as Redis reports a dead link as up for 60 s."""
 REPLICA_SILENCE_MAX = 2
-"""A Redis replica reports to its primary every second."""
+"""Seconds without a message from a Redis replica after which it is unfit. A replica reports to its primary
+every second."""
 CATCH_UP_SECONDS = 1.0
 """Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
 
@@ -409,7 +418,8 @@ def why_not_rejoining(resource: Resource) -> str:
         return "AUTOMATED_REGISTER is not true, so it must be registered with hdbnsutil first"
     replicates = setting_text(resource.param("rep_mode")) not in ("", "none", "slave")
     if is_agent(resource, "ocf:heartbeat:pgsql") and replicates:
-        # Even an orderly demotion removes the lock only if no replica is running.
+        # The agent refuses to start while the primary's lock file exists. Even an orderly demotion removes
+        # that file only if no replica is running.
         folder = setting_text(resource.param("tmpdir")) or "/var/lib/pgsql/tmp"
         return f"it must be resynchronized first, and {folder}/PGSQL.lock removed"
     return ""
@@ -419,7 +429,7 @@ def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, 
     return [
         node
         for instance in cluster.resources
-        if primitive_id(instance.id) == resource.id and instance.role.lower() in roles
+        if plain(instance.id) == resource.id and instance.role.lower() in roles
         for node in instance.nodes
     ]
 
@@ -429,22 +439,25 @@ def _check_redis_replicas(
 ) -> Iterator[tuple[str, str]]:
     """Yields the node of each replica, with the reason not to promote it or an empty string."""
     replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES)
-    leader = next(
+    primary_node = next(
         (node for node in _nodes_in_role(cluster, resource, PROMOTED_ROLES) if node in worlds), ""
     )
-    primary = _ask_redis(resource, worlds[leader]) if leader and replicas else None
+    primary = _ask_redis(resource, worlds[primary_node]) if primary_node and replicas else None
     if isinstance(primary, RedisReplication) and not primary.primary:
         primary = Unknown("it does not run as a primary")
     for node in replicas:
         if node in worlds:
-            known = primary if isinstance(primary, RedisReplication) else None
-            yield node, _check_on_replica(resource, worlds[node], known)
+            primary_status = primary if isinstance(primary, RedisReplication) else None
+            yield node, _check_on_replica(resource, worlds[node], primary_status)
         elif primary is None:
             yield node, "its data may be old: neither it nor its primary can be asked from here"
         elif isinstance(primary, Unknown):
-            yield node, f"its data may be old: Redis on {leader} cannot be asked ({primary.why})"
+            yield (
+                node,
+                f"its data may be old: Redis on {primary_node} cannot be asked ({primary.why})",
+            )
         else:
-            yield node, _check_on_primary(node, worlds[leader], primary)
+            yield node, _check_on_primary(node, worlds[primary_node], primary)
 
 
 def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
@@ -470,8 +483,8 @@ def _check_on_replica(resource: Resource, world: World, primary: RedisReplicatio
     if not replica.linked:
         return "its link to the primary is down (master_link_status:down)"
     if primary is None:
-        silent = replica.silence > PRIMARY_SILENCE_MAX
-        return f"it has not heard from the primary for {replica.silence} s" if silent else ""
+        is_overdue = replica.silence > PRIMARY_SILENCE_MAX
+        return f"it has not heard from the primary for {replica.silence} s" if is_overdue else ""
     if replica.history != primary.history:
         return "it replicates another server than the primary (master_replid differs)"
     behind = primary.offset - replica.offset
@@ -481,7 +494,8 @@ def _check_on_replica(resource: Resource, world: World, primary: RedisReplicatio
 def _check_on_primary(node: str, world: World, primary: RedisReplication) -> str:
     """Returns why the replica on `node` is unfit according to the primary's status, or an empty string.
 
-    Counting the replicas is not enough, as some may run outside the cluster."""
+    The replica is identified by the node's addresses, because the primary may also have replicas outside
+    the cluster."""
     if not primary.online:
         return "the primary has no replica online"
     addresses = world.resolve(node)
@@ -490,8 +504,8 @@ def _check_on_primary(node: str, world: World, primary: RedisReplication) -> str
     silences = [primary.online[address] for address in addresses if address in primary.online]
     if not silences:
         return f"the primary has no replica online with an address of {node}"
-    silent = min(silences) > REPLICA_SILENCE_MAX
-    return f"the primary has not heard from it for {min(silences)} s" if silent else ""
+    is_overdue = min(silences) > REPLICA_SILENCE_MAX
+    return f"the primary has not heard from it for {min(silences)} s" if is_overdue else ""
 
 
 PROBES = (

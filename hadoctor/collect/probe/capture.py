@@ -27,6 +27,7 @@ HEADER_BYTES = 96
 quotes."""
 UDP, SCTP = 17, 132
 _OTHER_HOST, _OUTGOING = 3, 4
+"""The packet types PACKET_OTHERHOST and PACKET_OUTGOING; see packet(7)."""
 _ICMP_ERRORS = {
     (1, 3): {3: traffic.CLOSED, 0: traffic.UNREACHABLE, 1: traffic.UNREACHABLE},
     (1, 11): {0: traffic.LOOP},
@@ -48,6 +49,7 @@ _LOAD_WORD, _LOAD_HALF, _LOAD_BYTE, _LOAD_PAYLOAD_HALF, _LOAD_PAYLOAD_BYTE, _LOA
 )
 _SET_HEADER_LENGTH, _JUMP, _JUMP_IF_EQUAL, _RETURN = 0x01, 0x05, 0x15, 0x06
 _ETHERTYPE = 0xFFFFF000
+"""Not a real offset: loading from it (SKF_AD_OFF + SKF_AD_PROTOCOL) gives the packet's EtherType."""
 _REJECT = [(_RETURN, 0, 0, 0)]
 
 
@@ -59,9 +61,11 @@ def listen(peers: list[str], ports: list[int], seconds: float) -> Capture | Unkn
     packed = {socket.inet_pton(_address_family(":" in peer), peer) for peer in peers}
     try:
         with ExitStack() as stack:
-            # The raw sockets are opened first and read last, so that no packet seems to be dropped in
-            # between.
+            # The raw sockets are opened before the packet socket and read after it. Otherwise a packet at
+            # the start or the end could reach only the packet socket, and would count as dropped by this
+            # host.
             raw_sockets = [stack.enter_context(sock) for sock in _open_raw_sockets(ports)]
+            # `3 << 8` is ETH_P_ALL, all protocols, in network byte order on a little-endian machine.
             packet_socket = stack.enter_context(
                 socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 3 << 8)
             )
@@ -92,7 +96,8 @@ def _open_raw_sockets(ports: list[int]) -> Iterator[Any]:
             if error.errno == errno.EAFNOSUPPORT:
                 continue
             raise
-        # Only for IPv4 does the packet begin with the IP header.
+        # A raw socket gets the IP header only for IPv4, so for IPv6 the header length is set to 0. The
+        # destination port is at offset 2 of the UDP header.
         start = (_SET_HEADER_LENGTH if ipv6 else _LOAD_HEADER_LENGTH, 0, 0, 0)
         _attach_filter(sock, [start, *_accept_if(_LOAD_PAYLOAD_HALF, 2, ports), *_REJECT])
         yield sock
@@ -117,20 +122,36 @@ def _build_filter(peers: set[bytes], ports: list[int]) -> list[Any]:
     """Returns the BPF program for the packet socket. It compares only the last four bytes of an address;
     `_PacketCounts` compares the rest."""
     program: list[Any] = []
-    for ethertype, size, start, protocol, icmp, source in (
+    # For IPv4 and IPv6: the EtherType, the size of an address, the instruction that sets the header length,
+    # the offset of the protocol field, the protocol number of ICMP, and the offset of the source address's
+    # last four bytes. The destination address follows the source address.
+    for (
+        ethertype,
+        address_size,
+        set_header_length,
+        protocol_offset,
+        icmp_protocol,
+        source_offset,
+    ) in (
         (0x0800, 4, (_LOAD_HEADER_LENGTH, 0, 0, 0), 9, 1, 12),
         (0x86DD, 16, (_SET_HEADER_LENGTH, 0, 0, 40), 6, 58, 20),
     ):
-        suffixes = [int.from_bytes(peer[-4:], "big") for peer in peers if len(peer) == size]
-        data = _accept_if(_LOAD_PAYLOAD_HALF, 2, ports) + _accept_if(_LOAD_WORD, source, suffixes)
-        data += _accept_if(_LOAD_WORD, source + size, suffixes)
-        errors = _accept_if(
-            _LOAD_PAYLOAD_BYTE, 0, (kind for number, kind in _ICMP_ERRORS if number == icmp)
+        suffixes = [int.from_bytes(peer[-4:], "big") for peer in peers if len(peer) == address_size]
+        data_tests = _accept_if(_LOAD_PAYLOAD_HALF, 2, ports) + _accept_if(
+            _LOAD_WORD, source_offset, suffixes
         )
-        block = _run_if(_LOAD_BYTE, protocol, (UDP, SCTP), data) + _run_if(
-            _LOAD_BYTE, protocol, (icmp,), errors
+        data_tests += _accept_if(_LOAD_WORD, source_offset + address_size, suffixes)
+        error_tests = _accept_if(
+            _LOAD_PAYLOAD_BYTE,
+            0,
+            (kind for number, kind in _ICMP_ERRORS if number == icmp_protocol),
         )
-        program += _run_if(_LOAD_HALF, _ETHERTYPE, (ethertype,), [start, *block, *_REJECT])
+        block = _run_if(_LOAD_BYTE, protocol_offset, (UDP, SCTP), data_tests) + _run_if(
+            _LOAD_BYTE, protocol_offset, (icmp_protocol,), error_tests
+        )
+        program += _run_if(
+            _LOAD_HALF, _ETHERTYPE, (ethertype,), [set_header_length, *block, *_REJECT]
+        )
     return program + _REJECT
 
 
@@ -140,6 +161,7 @@ def _attach_filter(sock: Any, program: list[Any]) -> None:
     from array import array
     from contextlib import suppress
 
+    # SOL_SOCKET, SO_ATTACH_FILTER and SO_RCVBUFFORCE.
     level, attach_filter, receive_buffer = 1, 26, 33
     code = array("B", b"".join(struct.pack("HBBI", *instruction) for instruction in program))
     sock.setsockopt(level, attach_filter, struct.pack("HP", len(program), code.buffer_info()[0]))
@@ -170,9 +192,12 @@ def _count_packets(
         for sock in raw_sockets:
             for data, origin in _receive_queued(sock):
                 seen += 1
+                # Skips the header of IPv4, whose first byte ends with its length in 4-byte words. Bytes 2
+                # and 3 of the UDP header are the destination port.
                 header = data if ":" in origin[0] else data[4 * (data[0] & 15) :]
                 passed[origin[0].partition("%")[0], int.from_bytes(header[2:4], "big")] += 1
-    # PACKET_STATISTICS: the packets, and those that did not fit into the buffer.
+    # Reads PACKET_STATISTICS (6) at the level SOL_PACKET (263). Its second 4-byte number counts the packets
+    # that did not fit into the buffer.
     overflow = any(packet_socket.getsockopt(263, 6, 8)[4:])
     flows = counts.flows()
     return Capture(
@@ -188,7 +213,9 @@ def _count_packets(
 
 def _split_ip_packet(data: bytes) -> tuple[int, bytes, bytes, bytes]:
     """Returns the protocol, source, target and payload of an IP packet. The protocol is 0 if the payload
-    has no header."""
+    does not begin with four bytes of its own header, as in all fragments but the first."""
+    # The first four bits are the IP version. The header of IPv6 has 40 bytes; that of IPv4 at least 20,
+    # with the fragment offset in the last 13 bits of bytes 6 and 7.
     if len(data) >= 44 and data[0] >> 4 == 6:
         return data[6], data[8:24], data[24:40], data[40:]
     if len(data) >= 24 and data[0] >> 4 == 4 and not (data[6] & 31 or data[7]):
@@ -211,6 +238,7 @@ class _PacketCounts:
         self._refusals: dict[Refusal, list[int]] = {}
         """For each error, how many packets had come from its sender until then."""
         self._heard: Counter[tuple[str, int]] = Counter()
+        """The number of packets so far, by source address and destination port."""
         self._packets: Counter[Flow] = Counter()
 
     def add(self, data: bytes, origin: Any) -> None:
@@ -229,6 +257,7 @@ class _PacketCounts:
                 ] += 1
                 self._heard[endpoints[0], ports[1]] += 1
             return
+        # An ICMP error begins with its type and code, and quotes the refused packet after 8 bytes.
         kind = _ICMP_ERRORS.get((protocol, payload[0]), {}).get(payload[1])
         protocol, _, target, payload = _split_ip_packet(payload[8:])
         port = int.from_bytes(payload[2:4], "big")
@@ -237,8 +266,9 @@ class _PacketCounts:
             self._refusals.setdefault(refusal, []).append(self._heard[refusal.sender, port])
 
     def refusals(self) -> tuple[Refusal, ...]:
-        """Returns the ICMP errors, each with whether packets came from its sender both before and after
-        it."""
+        """Returns the ICMP errors, each with whether packets came from its sender both before and after it.
+        With that, NET352 distinguishes a port that stays closed from a corosync that is just starting or
+        stopping."""
         return tuple(
             refusal._replace(
                 meanwhile=any(

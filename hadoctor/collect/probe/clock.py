@@ -66,20 +66,20 @@ def _time_daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
         active = values.get("ActiveState") == "active"
         failed = values.get("ActiveState") == "failed"
         # OpenNTPD's process is also called ntpd; only systemd can tell them apart.
-        runs = active if kind == "openntpd" else kind in processes
-        if kind == "ntp" and runs and not active and _is_active(properties, "openntpd"):
-            runs = False
-        if unit or runs:
+        is_running = active if kind == "openntpd" else kind in processes
+        if kind == "ntp" and is_running and not active and _is_active(properties, "openntpd"):
+            is_running = False
+        if unit or is_running:
             daemons.append(
                 TimeDaemon(
                     kind,
                     unit,
-                    runs,
+                    is_running,
                     starts_at_boot(values.get("UnitFileState", "")) if unit else None,
                     tuple(
-                        other
-                        for other in values.get("Conflicts", "").split()
-                        if other != "shutdown.target"
+                        conflict
+                        for conflict in values.get("Conflicts", "").split()
+                        if conflict != "shutdown.target"
                     ),
                     failed,
                     chrony_config_error(world) if failed and kind == "chrony" else "",
@@ -122,6 +122,7 @@ def _best_state(world: World, kinds: list[str]) -> Synchronization | Unknown:
 
 TRACKING = ("chronyc", "-n", "-c", "tracking")
 _REFERENCE, _ADDRESS, _CHRONY_STRATUM, _TIME, _OFFSET = range(5)
+"""Positions of the values in the output of `chronyc -c tracking`, as is `_LEAP`."""
 _LEAP = 13
 _FATAL = "Fatal error : "
 
@@ -199,6 +200,8 @@ def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
     for line in output.splitlines():
         # The plain form has nothing between the characters for the mode and the state: `^*`.
         fields = [*line[:2], *line[2:].split()] if plain else line.split(",")
+        # The fields are mode (`^` server, `=` peer, `#` reference clock), state, address, stratum, poll,
+        # reach and the time of the last sample.
         if len(fields) >= 7 and fields[0] in ("^", "=", "#"):
             sources.append((fields[2], fields[5] not in ("0", "")))
     return sources
@@ -236,6 +239,7 @@ def read_ntp_variables(output: str) -> Synchronization | Unknown:
     return Synchronization(
         " ".join(NTPQ_VARIABLES),
         " ".join(output.split()),
+        # The leap indicator 3, in binary 11, means that the clock is not synchronised.
         leap not in ("3", "11") and stratum < UNSYNCHRONIZED_STRATUM,
         values.get("refid", ""),
         stratum,
@@ -299,8 +303,12 @@ CRON_FOLDERS = (
 FILES_MAX = 200
 _FILE_SIZE_MAX = 256 * 1024
 _MAKESTEP = re.compile(r"\s*makestep\s+\S+\s+-\d", re.I)
+"""A `makestep` with a negative limit, which lets chronyd step the clock at any time instead of only at its
+start."""
 _PANIC = re.compile(r"\s*tinker\b.*\bpanic\s+0\b", re.I)
-# As a job's command: at the beginning, after the times, or in a list of commands.
+"""`tinker panic 0`, which lets ntpd step the clock by any amount."""
+# A command that sets the time once. It may be at the start of a line, after the times of a crontab, or in a
+# list of commands.
 _JOB = re.compile(
     r"(?:^|[\s;&|(/])(?:ntpdate(?:-debian)?|rdate|ntpd\s+(?:-\w+\s+)*-\w*q|sntp\s+-\w*[sS]"
     r"|chronyd\s+(?:-\w+\s+)*-q|chronyc\s+(?:-\w+\s+)*makestep)\b"

@@ -101,7 +101,8 @@ def read_corosync_conf(world: World) -> Corosync | Unknown:
 
 
 def parse_corosync_conf(data: bytes) -> Corosync | Unknown:
-    # A dozen probes on each node ask at the same moment.
+    # A dozen probes on each node ask at the same moment. Without the lock, all would miss the cache and
+    # parse the file.
     with _PARSE_LOCK:
         return _parse_cached(data)
 

@@ -29,6 +29,8 @@ SECRET_KEYS = ("totem.key",)
 _LINE = re.compile(r"(\S+) \(\w+\) = ?(.*)")
 _KNET = re.compile(r"stats\.knet\.node(\d+)\.link(\d+)\.(\w+)")
 _VOTER = re.compile(r" *(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
+"""A member in the output of corosync-quorumtool: its node ID, its votes, and the flags of the quorum
+device, if there is one."""
 _MEMBERS_HEADING = "Membership information"
 _RING = re.compile(r"(?:LINK|RING) ID (\d+)\b")
 _PROBLEMS = re.compile(r"problem counter .* to \[(\d+) of")
@@ -117,6 +119,7 @@ def knet_links(world: World) -> KnetLinks | Unknown:
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     earlier = {(link.nodeid, link.link): link for link in before.links}
+    # A link that is down gets time for another ping, which `_is_one_way` needs to see.
     if not all(link.connected for link in after.links):
         world.pause(PING_INTERVAL)
         later = link_states(optional(world))
@@ -142,9 +145,11 @@ def _is_one_way(before: LinkState, after: LinkState) -> bool:
 def link_states(world: World) -> KnetLinks | Unknown:
     result = run_checked(world, *STATISTICS)
     if isinstance(result, Unknown):
-        old = result.kind is Missing.NOT_SUPPORTED
+        is_corosync_2 = result.kind is Missing.NOT_SUPPORTED
         return (
-            result._replace(why="corosync 2 has no statistics of single links") if old else result
+            result._replace(why="corosync 2 has no statistics of single links")
+            if is_corosync_2
+            else result
         )
     return read_links(result.out) or Unknown("no knet statistics: corosync uses another transport")
 
@@ -152,8 +157,9 @@ def link_states(world: World) -> KnetLinks | Unknown:
 def latency_between(before: LinkState, after: LinkState) -> int:
     """Returns the mean latency between two readings of a link, in microseconds, or 0 if it is unknown.
 
-    knet's average covers all round trips until it has its maximum number of samples. From then on, each new
-    round trip moves the average by a part of the difference."""
+    knet only reports a running average. Until it has its maximum number of samples, that is the mean of all
+    round trips, so the new ones follow from the difference of the totals. From then on, each round trip
+    moves the average by 1/samples of its distance from it, which the second formula reverses."""
     count = after.pongs - before.pongs
     if count <= 0 or after.samples <= 0:
         return 0
@@ -200,6 +206,8 @@ def ring_counters(world: World) -> Ring | Unknown:
     before, after, seconds = sample_twice(world, lambda: _sample_ring(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
+    # `counter_increases` handles a reset of the counter. It takes counters by name, and this single one
+    # needs none.
     increase = counter_increases({"": before.retransmitted}, {"": after.retransmitted})
     return after._replace(again=increase[""], seconds=seconds)
 

@@ -171,15 +171,15 @@ def _sbd_config_path(world: World) -> str | Unknown:
 def _read_disk(world: World, device: str) -> SbdDisk | Unknown:
     if not device.startswith("/"):
         return SbdDisk(device, "it is not an absolute path")
-    state = expecting(world, Missing.OTHER).stat(device)
-    if isinstance(state, Unknown):
-        absent = state.kind is Missing.NO_FILE
+    device_stat = expecting(world, Missing.OTHER).stat(device)
+    if isinstance(device_stat, Unknown):
+        absent = device_stat.kind is Missing.NO_FILE
         return SbdDisk(
-            device, "it does not exist" if absent else f"it cannot be found: {state.why}"
+            device, "it does not exist" if absent else f"it cannot be found: {device_stat.why}"
         )
     result = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=SBD_TIMEOUT)
     if isinstance(result, Unknown):
-        # Without sbd, nothing is known about the disk.
+        # If sbd hangs, the disk is faulty. If sbd cannot be run at all, nothing is known about the disk.
         return SbdDisk(device, result.why) if result.kind is Missing.NO_ANSWER else result
     if not result.ok:
         # sbd writes the reason to the system log only.
@@ -291,8 +291,8 @@ POWER_KEY_ACTIONS = frozenset(
     "ignore poweroff reboot halt kexec suspend hibernate hybrid-sleep suspend-then-hibernate sleep"
     " soft-reboot lock factory-reset".split()
 )
-"""The valid values of HandlePowerKey. systemd-logind logs and ignores all other words, and these in upper
-case."""
+"""The valid values of HandlePowerKey, which are case-sensitive. systemd-logind logs and ignores any other
+value."""
 
 
 def power_key(world: World) -> PowerKey | Unknown:
@@ -310,6 +310,7 @@ def power_key(world: World) -> PowerKey | Unknown:
             "" if isinstance(data, Unknown) else data.decode("latin-1")
         ):
             setting = PowerKey(action, path, line, active)
+    # busctl prints the type of the property before its value: `s "poweroff"`.
     result = (
         run_checked(optional(world), *POWER_KEY_QUERY, having='s "')
         if active

@@ -16,12 +16,14 @@ from hadoctor.util.secrets import mask_secrets
 ENTRIES_MAX = 20_000
 SIZE_MAX = 128 * 1024
 LINES_MAX = 6
+"""Maximum number of changed lines to return for a file."""
 _KEY_FILE = r"(?i)key|secret|passw|shadow|cred|token|private|/ss[hl]/|/pki/|\.(?:pem|crt|p12|pw)\b"
 _NO_SECRETS = r"/etc/(?:corosync/corosync\.conf$|ufw/|firewalld/|(?:sysconfig/)?(?:nf|ip6?)tables)"
-"""Files that may be shown although only root can read them, because any secret in them would be
-recognised."""
+"""Files that may be shown although only root can read them, because the masking would recognise any secret
+in their formats."""
 _SECRET_WORDS = r"pass|pwd|pw(?![a-z])|secret|key|psk|cred|auth|user|login|bearer|community|salt"
 _SECRET_SETTING = r"(?i)(" + _SECRET_WORDS + r"|token(?![\w]*: *\d+$))([\w.-]*[\"']?[\s:=(>]+).+"
+"""A suspect word, and the rest of its line. corosync's timeouts, such as `token: 3000`, are not secrets."""
 _SECRET_FOLLOWS = (
     r"(?i)(?:pass|pw|secret|key|psk|cred|token)[\w.-]*[\"']? ?(?:[:=>] ?[|>\\\[(\"'+-]*|\\)$"
 )
@@ -56,13 +58,14 @@ def find_changed_files(
     skip, changed = re.compile(skipped).search, []
     todo = [(root, 0.0) for root in dict.fromkeys(roots)]
     seen = set(roots)
-    # The list grows meanwhile, so the limit cuts off only the deepest folders.
-    for path, folder in todo:
+    # The loop appends to `todo`, so the search is breadth-first, and ENTRIES_MAX cuts off only the deepest
+    # folders.
+    for path, folder_modified in todo:
         state = Unknown("skipped") if skip(path) else world.stat(path)
         if isinstance(state, Unknown):
             continue
         if max(state.changed, state.modified) >= since:
-            changed.append(ChangedFile(path, state, folder))
+            changed.append(ChangedFile(path, state, folder_modified))
         names = world.names(path) if state.kind == "folder" and len(todo) < ENTRIES_MAX else ()
         inside = (f"{path}/{name}" for name in (() if isinstance(names, Unknown) else names))
         todo += [(child, state.modified) for child in inside if child not in seen][:ENTRIES_MAX]
@@ -90,7 +93,8 @@ def diff_with_copy(world: World, path: str, earlier: str) -> tuple[str, ...]:
     old, new = _read_line_pairs(world, earlier, old_stat), _read_line_pairs(world, path, new_stat)
     if old is None or new is None:
         return ()
-    # A file of the same name in another folder, or with a stricter mode, may be an unrelated and private
+    # A copy in another folder, or with a stricter mode, may be an unrelated and private file of the same
+    # name. It is only used if it has the same owner, and at least half of its lines are also in the new
     # file.
     beside = earlier.rpartition("/")[0] == path.rpartition("/")[0] and is_public(earlier, old_stat)
     alike = new_stat.owner == old_stat.owner and 2 * len(set(old) & set(new)) >= len(set(old))
@@ -102,11 +106,15 @@ def diff_with_copy(world: World, path: str, earlier: str) -> tuple[str, ...]:
 def _read_line_pairs(world: World, path: str, state: FileStat) -> list[tuple[str, str]] | None:
     """Returns each line of a text file both as it is and without its secrets, or None if the file must not
     be shown."""
-    plain = state.kind == "file" and state.size <= SIZE_MAX and world.real(path) == path
-    data = world.read(path, SIZE_MAX) if plain else b"\0"
+    is_small_regular_file = (
+        state.kind == "file" and state.size <= SIZE_MAX and world.real(path) == path
+    )
+    # A file that must not be read is replaced with a NUL byte, so that it is rejected like a binary file.
+    data = world.read(path, SIZE_MAX) if is_small_regular_file else b"\0"
     if isinstance(data, Unknown) or b"\0" in data or b"-----BEGIN" in data:
         return None
-    # Its owner may have put a link in its place meanwhile.
+    # The file's owner may have replaced it with a link to a private file between the check above and the
+    # reading.
     if world.stat(path) != state or world.real(path) != path:
         return None
     original, safe = (
@@ -156,8 +164,8 @@ def redact_line(line: str) -> str:
     return re.sub(_SECRET_SETTING, r"\1\2***", line)[:100]
 
 
-# Reads versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. They are unpacked and
-# masked on the node.
+# Reads versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. They are unpacked on the
+# node.
 
 SCHEDULER_INPUTS = "/var/lib/pacemaker/pengine"
 SCHEDULER_INPUT_NAME = r"pe-(?:input|warn|error)-(\d{1,9})(?:\.bz2)?"

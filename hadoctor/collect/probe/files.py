@@ -99,27 +99,27 @@ def cluster_files(world: World) -> ClusterFiles:
             states.append(_file_state(path, stat))
         elif path in lacking:
             absent_paths.append(path)
-    key = remote_key_path(world)
-    remote = _summarize_key(optional(world), key)
-    if not isinstance(remote, Unknown):
-        states.append(remote[0])
-    elif remote.kind is Missing.NO_FILE:
-        absent_paths.append(key)
+    key_path = remote_key_path(world)
+    remote_key = _summarize_key(optional(world), key_path)
+    if not isinstance(remote_key, Unknown):
+        states.append(remote_key[0])
+    elif remote_key.kind is Missing.NO_FILE:
+        absent_paths.append(key_path)
     missing = [
         path
-        for package, paths in PACKAGE_FOLDERS.items()
+        for package, folders in PACKAGE_FOLDERS.items()
         if not isinstance(stats[package], Unknown)
-        for path in paths
+        for path in folders
         if path in lacking and not (path == COROSYNC_STATE_FOLDER and _has_custom_state_dir(world))
     ]
-    shared = stats[SHARED_MEMORY]
+    shared_memory = stats[SHARED_MEMORY]
     return ClusterFiles(
         tuple(states),
         tuple(missing),
         tuple(absent_paths),
         _existing_accounts(world),
-        key,
-        None if isinstance(shared, Unknown) else _file_state(SHARED_MEMORY, shared),
+        key_path,
+        None if isinstance(shared_memory, Unknown) else _file_state(SHARED_MEMORY, shared_memory),
         pmxcfs(optional(world)),
     )
 
@@ -173,6 +173,7 @@ def authkey(world: World) -> Authkey | Unknown:
     state, key = summary
     folder = path.rpartition("/")[0] or "/"
     folder_stat = world.stat(folder)
+    # /etc/.git shows that /etc is under version control, as with etckeeper.
     return Authkey(
         state,
         None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
@@ -213,9 +214,11 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     The installed program identifies such a host, because /etc/pve is empty while pmxcfs is down."""
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return None
+    # LOCAL is /etc/corosync/corosync.conf, which pmxcfs copies from PROXMOX_CONF in /etc/pve.
     shared, local = world.read(PROXMOX_CONF), world.read(LOCAL)
     if isinstance(shared, Unknown):
-        # Processes can be hidden from other users than root; the mounted folder cannot.
+        # /proc may hide the process from users other than root. For them, pmxcfs only counts as down if
+        # /etc/pve is not mounted either, which the missing `.version` shows.
         visible = world.root or is_absent(world, "/etc/pve/.version")
         return Pmxcfs(down=visible and world.processes(("pmxcfs",)) == ())
     if isinstance(local, Unknown):
@@ -258,13 +261,13 @@ def storage(world: World) -> Storage | Unknown:
     measured = world.measure(Mounts)
     mounts = {} if isinstance(measured, Unknown) else measured.types
     paths = [*STORAGE_PATHS, *log_folders(world)]
-    rooms: dict[str, Room] = {}
+    by_mount: dict[str, Room] = {}
     for path, space in zip(paths, world.each(optional(world).space, paths), strict=True):
         if isinstance(space, Unknown) or not space.total:
             continue
         mount = mount_of(path, mounts)
         # One finding for each file system, with the first folder on it.
-        rooms.setdefault(
+        by_mount.setdefault(
             mount,
             Room(
                 path,
@@ -277,7 +280,7 @@ def storage(world: World) -> Storage | Unknown:
                 mount,
             ),
         )
-    return Storage(tuple(rooms.values())) if rooms else Unknown("no file system can be read")
+    return Storage(tuple(by_mount.values())) if by_mount else Unknown("no file system can be read")
 
 
 def mount_of(path: str, mounts: Mapping[str, str]) -> str:
@@ -316,7 +319,8 @@ def _enabled_mount_units(world: World) -> Iterator[str]:
         [f"{UNIT_FOLDER}/{folder}" for folder in folders if folder.endswith(_DEPENDENCY_SUFFIXES)]
     ):
         for name in () if isinstance(names, Unknown) else names:
-            # The unit of / begins with a dash, like an option.
+            # The unit of / is `-.mount`. It is left out because it begins with a dash, and a command would
+            # take it for an option.
             if name.endswith(_MOUNT_SUFFIXES) and not name.startswith("-"):
                 yield name
 

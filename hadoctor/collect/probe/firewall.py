@@ -35,8 +35,9 @@ def firewall(world: World) -> Firewall | Unknown:
     for name, command in _COMMANDS.items():
         result = optional(world).run(*command)
         if isinstance(result, Unknown):
-            # A missing tool has no rules, but one that hangs may have some. firewalld creates its rules
-            # without nft, and Debian's package does not install nft.
+            # A tool that hangs may have rules, so it leaves a gap. A missing tool normally has none. The
+            # exception is nft: firewalld creates nftables rules without that program, which Debian's
+            # package of firewalld does not install.
             if result.kind is not Missing.NOT_INSTALLED:
                 installed = True
                 gaps.append(result.why)
@@ -107,7 +108,8 @@ def firewall_units(world: World) -> FirewallUnits | Unknown:
     )
     if any(unit.name == "firewalld" and unit.active for unit in units):
         runtime, permanent = _list_zones(world), _list_zones(world, "--permanent")
-        # One listing alone would look like a difference between the two.
+        # Both listings are needed: if one were missing, the runtime and the permanent configuration would
+        # seem to differ.
         if isinstance(runtime, str) and isinstance(permanent, str):
             return FirewallUnits(
                 units,
@@ -152,7 +154,7 @@ def _apply_unit_settings(
         text = world.read(UFW_CONF)
         is_enabled = None if isinstance(text, Unknown) else ufw_enabled(text.decode("latin-1"))
         if is_enabled is None:
-            # The ufw service may be enabled but do nothing.
+            # An active ufw.service does nothing unless ufw.conf enables ufw, and that is unknown here.
             return unit._replace(active=False, boots=None)
         return unit._replace(active=unit.active and is_enabled, boots=unit.boots and is_enabled)
     if unit.name == "nftables":
@@ -179,11 +181,9 @@ def _list_zones(world: World, *options: str) -> str | Unknown:
     return result.out
 
 
-# The firewall rules that the next boot will load.
-#
-# The tools themselves read the files, in a network namespace that is made for that and ends with it: what
-# a file means (flushes, places of rules, long and short options) is known to them alone. The rules of the
-# host are not touched.
+# The firewall rules that the next boot will load. Only the tools know exactly what their files mean
+# (flushes, positions of rules, long and short options). So the tools load the files themselves, in a
+# temporary network namespace. The rules of the host are not touched.
 
 _LOAD_SCRIPTS = {
     "nft": 'nft -f "$0" && exec nft -j list ruleset',
@@ -206,6 +206,7 @@ def boot_firewall(world: World) -> BootFirewall | Unknown:
     ]
     if "ufw" in at_boot and not _may_ufw_be_enabled(world):
         at_boot.remove("ufw")
+    # ip6tables loads only the rules for IPv6, so it is not counted as a second service.
     if len(set(at_boot) - {"ip6tables"}) > 1:
         return Unknown(f"{' and '.join(at_boot)} load rules at boot, in an unknown order")
     files = [file for name in at_boot for file in _rule_files(world, name, services[name])]
@@ -229,7 +230,8 @@ def _rule_files(world: World, unit: str, properties: dict[str, str]) -> Iterator
             plugins = world.names(folder)
             loads = not isinstance(plugins, Unknown) and name in plugins
         else:
-            # Only nftables.service has the same name everywhere and a different file.
+            # nftables.service has the same name in all distributions but loads different files, so its
+            # ExecStart must name this one. For the other tools, the unit's name is enough.
             loads = boot_file.tool != "nft" or mentions_path(
                 properties.get("ExecStart", ""), boot_file.path
             )

@@ -42,7 +42,8 @@ class Probe(NamedTuple):
     """Whether the probe runs on a support bundle, where it could mistake what was not collected for
     something that does not exist. With a function, the probe runs unless that function returns Unknown."""
     waits: bool = False
-    """Whether the probe lets time pass between two queries. Such probes start first."""
+    """Whether the probe lets time pass between two queries. Such probes start first; see
+    `node._with_head_start`."""
     sends: bool = False
     """Whether the probe sends packets, and so only runs with --probe, --all and --on."""
 
@@ -116,11 +117,10 @@ def gather(
     return ProbeResults(final_facts, durations)
 
 
-# Finds what the modules of this package declare: their PROBES, and in READS what they read.
-#
-# READS has regular expressions for the command lines that the module runs; no probe can run another.
-# Each begins with the plain name of its program. Those that begin with a slash are the files that the
-# module needs from a support bundle.
+# Finds what the modules of this package declare: their PROBES, and in READS what they read. An entry of
+# READS is a `Recorded` or a regular expression. An expression that begins with the plain name of a program
+# matches command lines, and `WatchedWorld.run` refuses any command that no entry matches. One that begins
+# with a slash matches files that `bundle.load` must keep from a sos report.
 
 
 class Recorded(NamedTuple):
@@ -185,11 +185,10 @@ class SharedAnswers:
             return self._answers[key]
 
 
-# Keeps a probe from taking "no answer" for "nothing there".
-#
-# A probe may read a missing file as an empty one. But if a query times out, is denied or fails, the
-# whole fact is Unknown, whatever the probe has made of it. A probe that can do without an answer says so
-# with `optional`: its fact stays, and has a gap.
+# Keeps a probe from taking "no answer" for "nothing there". A probe may read a missing file as an empty
+# one. But if a query times out, is denied or fails, the whole fact is Unknown, whatever the probe returns.
+# A probe that can do without an answer wraps its world in `optional`. Its fact is then kept, and the
+# failure is recorded in the fact `Gaps`.
 
 _FAILURE_KINDS = frozenset(
     (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
@@ -207,17 +206,22 @@ class WatchedWorld:
         self, world: World, shared: SharedAnswers | None = None, *, sends: bool = False
     ) -> None:
         self._sends = sends
+        """Whether the probe may send packets."""
         self._world = world
         self._shared = shared or SharedAnswers()
         self._asked: Counter[str] = Counter()
+        """How often this probe has made each query."""
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
         self.failure_kinds = _FAILURE_KINDS
         self.idle = Event()
-        """Set when the probe pauses or ends."""
+        """Set when the probe pauses, sends packets or ends. `node._with_head_start` waits for this before
+        it starts the other probes."""
 
     def fact(self, ask: Callable[[World], Any], _: World) -> Any:
-        """Runs a probe in this world. Returns its fact, or the first failure of a query that it needed."""
+        """Runs a probe in this world. Returns its fact, or the first failure of a query that it needed.
+
+        The last argument is the unwatched world, which `gather` passes to every probe."""
         fact = ask(cast("World", self))
         self.idle.set()
         return self.needed[0] if self.needed else fact
@@ -229,8 +233,9 @@ class WatchedWorld:
         return answer
 
     def _ask(self, name: str, *arguments: Any, **options: Any) -> Any:
-        """Makes a query, or reuses another probe's answer to it. A probe that repeats a query wants a later
-        answer, which is shared in the same way."""
+        """Makes a query, or reuses another probe's answer to it. A probe that repeats a query wants a newer
+        answer, so the key includes the number of the repetition: the second queries of all probes share a
+        second answer."""
         ask = partial(getattr(self._world, name), *arguments, **options)
         key = repr((name, arguments, options))
         self._asked[key] += 1
@@ -260,8 +265,8 @@ class WatchedWorld:
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, DirectWorld):
-            # The world's own method may replace the task. Passing `self` means that the task's queries are
-            # watched, too.
+            # Calls the wrapped world's method, because `BundleWorld` replaces some tasks, but with `self`
+            # as the world, so that the task's queries are watched, too.
             return type(self._world).on_node(cast("DirectWorld", self), task, *arguments)
         return self.note(self._world.on_node(task, *arguments))
 
@@ -270,6 +275,7 @@ def optional(world: World) -> World:
     """Returns a world for queries without which the fact is incomplete, but still true."""
     if isinstance(world, WatchedWorld):
         world = copy(world)
+        # The copy shares its lists with the original, so its failures are now added to the original's gaps.
         world.needed = world.gaps
     return world
 

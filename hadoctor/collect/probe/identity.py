@@ -182,6 +182,7 @@ IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
 
 (CONFIG_VARIABLE,) = KEPT_VARIABLES
 PROCESS_NAMES = frozenset(
+    # The kernel truncates `corosync-qdevice` to 15 characters.
     (*DAEMONS, *OTHERS, "corosync", "pacemakerd", "sbd", "corosync-qdevic", "corosync-qnetd")
 )
 TOOL_ARGUMENTS = {
@@ -231,10 +232,12 @@ def _has_stored_cib(world: World) -> bool:
 
 def _is_daemon(process: ProcessInfo) -> bool:
     if not process.arguments:
-        # The process has just started, and may be one of our own tools. A daemon is seen at the next check.
+        # The process has just started, and may be a tool that another probe runs. If it is a daemon, the
+        # next diagnosis sees it.
         return False
     program, *words = process.arguments
-    # Other probes run at the same time, so such a tool may be one that we have started.
+    # Other probes run tools such as corosync-qdevice-tool at the same time, whose truncated name is the
+    # same as the daemon's.
     tool = process.name == "corosync-qdevic" and not program.endswith("corosync-qdevice")
     return not tool and not set(TOOL_ARGUMENTS.get(process.name, "").split()).intersection(words)
 
@@ -245,13 +248,13 @@ def _custom_config_path(world: World, process: ProcessInfo) -> str:
     Corosync 3 has `-c FILE`, and ignores the environment variable that corosync 2 uses instead."""
     if process.name != "corosync":
         return ""
-    words = process.arguments
-    next_word = {word: words[n + 1] for n, word in enumerate(words[:-1])}
+    arguments = process.arguments
+    next_word = {word: arguments[n + 1] for n, word in enumerate(arguments[:-1])}
     if "-c" in next_word or CONFIG_VARIABLE not in process.variables:
         return next_word.get("-c", "")
     result = world.run("corosync", "-v")
-    old = not isinstance(result, Unknown) and "version '2." in result.out
-    return process.variables[CONFIG_VARIABLE] if old else ""
+    is_corosync_2 = not isinstance(result, Unknown) and "version '2." in result.out
+    return process.variables[CONFIG_VARIABLE] if is_corosync_2 else ""
 
 
 PROBES = (

@@ -123,6 +123,8 @@ def _sysctls(world: World, folders: tuple[str, ...]) -> dict[str, str]:
     paths = [
         path for path, state in states if not isinstance(state, Unknown) and state.mode == 0o644
     ]
+    # A sysctl's name has dots where its path has slashes, and the other way round (as in the VLAN
+    # `eth0.5`).
     swapped = str.maketrans("./", "/.")
     return {
         path[len(SYSCTL) + 1 :].translate(swapped): " ".join(" ".join(decode_lines(data)).split())
@@ -164,6 +166,7 @@ def _mounts(world: World) -> dict[str, str] | Unknown:
     data = world.read("/proc/mounts")
     if isinstance(data, Unknown):
         return data
+    # The columns are device, mount point, type and options.
     return {
         row[1]: ", ".join(
             (
@@ -250,7 +253,8 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
             states[path] = world.stat(target)
         else:
             del states[path]
-    # A short secret could be guessed from its digest.
+    # Only public files get a digest, as somebody could find a short secret by trying values until the
+    # digest matches.
     texts = [
         path
         for path, state in states.items()
@@ -296,6 +300,7 @@ def accounts(world: World, pacemaker: Pacemaker | None) -> dict[str, str] | Unkn
 
 
 def _describe_account(row: list[str]) -> str:
+    """Describes a line of /etc/passwd, which has seven fields, or of /etc/group, which has four."""
     return f"ID {row[2]}, group {row[3]}, shell {row[6]}" if row[6:] else f"ID {row[2]}"
 
 

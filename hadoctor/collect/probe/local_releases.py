@@ -41,7 +41,8 @@ def dpkg_versions(status: bytes) -> dict[str, str]:
     """Returns the installed versions in dpkg's status file, without their epochs."""
     versions = {}
     for program in PROGRAMS:
-        # A workstation may have Pacemaker's tools without the daemon; both need this package.
+        # A workstation may have Pacemaker's tools without the daemon. Both depend on pacemaker-common, so
+        # that package shows the release.
         package = "pacemaker-common" if program == "pacemaker" else program
         start = status.find(f"Package: {package}\n".encode())
         if start < 0:

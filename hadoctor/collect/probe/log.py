@@ -100,14 +100,16 @@ def empty_log(world: World) -> Log:
     if start := [process.started or 0.0 for process in candidates if process.name == "corosync"]:
         return Log(since=max(now - HOUR, start[0] - 1), now=now)
     conf = world.stat(CONF)
-    # A bundle that has lost the file's time reports the time of its collection instead.
+    # A time that is not in the past is ignored: `BundleWorld.stat` reports the time of collection if the
+    # bundle has lost the file's own.
     written = 0.0 if isinstance(conf, Unknown) or conf.modified >= now else conf.modified
     return Log(since=now - HOUR, now=now, conf_written=written, running=False)
 
 
 def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt | Unknown]]:
-    # The times are rounded, so that a recorded answer is found again.
     """Yields the name of each log, with an excerpt from it or the reason why it cannot be read."""
+    # The times are whole seconds because they become part of a command line, by which a recorded answer is
+    # looked up.
     begin, since, wanted = int(period.now - LOOKBACK_SECONDS), int(period.since), clues()
     if runs_systemd(world):
         recent = world.on_node(read_journal, since, 0, MATCHES, LOG_LINES, wanted)
@@ -162,11 +164,11 @@ def log_storage(world: World) -> LogStorage | Unknown:
                 storage = storage._replace(
                     storage=setting[1].lower(), origin=path, line=line.strip()
                 )
-    others = running_programs(world, ("rsyslogd", "syslog-ng"))
+    syslog_daemons = running_programs(world, ("rsyslogd", "syslog-ng"))
     return storage._replace(
         folder=not isinstance(world.stat("/var/log/journal"), Unknown),
         other=(
-            *(() if isinstance(others, Unknown) else sorted(others)),
+            *(() if isinstance(syslog_daemons, Unknown) else sorted(syslog_daemons)),
             *(path for path in _log_paths(world) if not isinstance(world.stat(path), Unknown)),
         ),
     )
@@ -191,18 +193,23 @@ def cluster_state(world: World) -> ClusterState | Unknown:
 def _add_failure_logs(world: World, state: ClusterState) -> ClusterState:
     """Adds the log lines about each action that failed on this node. They are only details, so a log that
     cannot be read leaves no gap."""
+    # With every kind of failure expected, none is recorded as a gap.
     for kind in Missing:
         world = expecting(world, kind)
-    ring = running_map(world)
-    own_id = str(ring.own_id) if not isinstance(ring, Unknown) else ""
+    cmap = running_map(world)
+    own_id = str(cmap.own_id) if not isinstance(cmap, Unknown) else ""
     name = next((node.name for node in state.nodes if node.id == own_id), None)
     failures = [failure for failure in (*state.failures, *state.unfit) if failure.node == name]
     agents = {plain(resource.id): resource.agent for resource in state.resources}
-    kinds = {failure: agents.get(plain(failure.resource), "") for failure in failures}
-    units = [failure for failure in failures if kinds[failure].startswith(("systemd:", "service:"))]
+    agent_by_failure = {failure: agents.get(plain(failure.resource), "") for failure in failures}
+    units = [
+        failure
+        for failure in failures
+        if agent_by_failure[failure].startswith(("systemd:", "service:"))
+    ]
     logged = _add_agent_logs(world, [failure for failure in failures if failure not in units])
     for failure in units[:UNITS_MAX] if units and runs_systemd(world) else ():
-        logged[failure] = _add_unit_log(world, failure, kinds[failure].partition(":")[2])
+        logged[failure] = _add_unit_log(world, failure, agent_by_failure[failure].partition(":")[2])
     return state._replace(
         failures=tuple(logged.get(failure, failure) for failure in state.failures),
         unfit=tuple(logged.get(failure, failure) for failure in state.unfit),
@@ -214,8 +221,12 @@ def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Fail
     from hadoctor.facts.logs.events import agent_failure_lines, agent_timeout_lines
 
     names = {plain(failure.resource).lower() for failure in failures}
-    clues = {clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")}
-    log = world.on_node(read_log_file, PACEMAKER_LOG, 0, clues) if failures else None
+    # Selects the lines that name one of the resources, as in `IPaddr2(vip)` or `vip_start_0`, with 0 lines
+    # of context.
+    resource_clues = {
+        clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")
+    }
+    log = world.on_node(read_log_file, PACEMAKER_LOG, 0, resource_clues) if failures else None
     if not isinstance(log, LogExcerpt):
         return {}
     completed = {}
@@ -224,7 +235,8 @@ def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Fail
         if (local_time := wall_time(failure.when)) is not None:
             since = local_time - log.zone
         else:
-            # The status has no time for a probe that found something missing.
+            # The status has no time for a probe with one of the UNFIT_CODES, so the last log line about
+            # that probe is used.
             probes = (line.time for line in log.records if f" {name}_{task}_0" in line.line)
             since = max(probes, default=float("inf"))
         later = [line for line in log.records if line.time >= since - SLACK_SECONDS]
@@ -240,9 +252,12 @@ def _add_unit_log(world: World, failure: Failure, name: str) -> Failure:
     from hadoctor.facts.logs.events import unit_failure_lines
 
     unit = name if name.endswith((".service", ".mount", ".socket")) else f"{name}.service"
+    # `read_journal` splits its command line at white space, so a name with any would become several
+    # arguments.
     if unit.split() != [unit]:
         return failure
     matches = [f"_SYSTEMD_UNIT={unit}", f"_PID=1 UNIT={unit}"]
+    # The period has no limits (0, 0), and the empty clue selects every line.
     log = world.on_node(read_journal, 0, 0, matches, UNIT_LINES_MAX, {"": 0})
     if not isinstance(log, LogExcerpt) or (local_time := wall_time(failure.when)) is None:
         return failure

@@ -55,7 +55,8 @@ STACK_DEPTH_MAX = 3
 
 
 def carriers(world: World) -> Carriers | Unknown:
-    # Finding the cluster's interfaces would delay the first reading, and so the whole diagnosis.
+    # The first reading must start early, as the whole diagnosis waits for the second. Finding the cluster's
+    # interfaces takes time, so a host with few interfaces reads the counters of all.
     listed = world.names(INTERFACES_FOLDER)
     counted = (
         _cluster_interface_names(world)
@@ -216,6 +217,7 @@ def read_policies(output: str) -> Iterator[Policy]:
     for match in filter(None, map(_POLICY.match, output.splitlines())):
         source, destination, protocol, direction, options = match.groups()
         blocks = "action block" in options
+        # A template (`tmpl`) demands IPsec for the packets, unless `level use` makes it optional.
         required = "tmpl " in options and "level use" not in options
         if protocol in (None, "udp") and (blocks or required):
             yield Policy(direction, source, destination, blocks)
@@ -234,7 +236,8 @@ def _ipsec_counters(world: World) -> dict[str, int]:
 _QDISC = re.compile(r"^qdisc (netem|blackhole|tbf) \S+ dev (\S+) (root|parent [\da-f:]+)(.*)", re.M)
 _EFFECT = re.compile(r" (?:delay|loss|corrupt|rate) \S+")
 _HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
-"""Without options, netem is an ordinary queue. A limit of 1 Mbit/s or more is enough for the token."""
+"""Queues that do not disturb corosync: netem without options, which is an ordinary queue, and tbf with a
+rate of 1 Mbit/s or more, which is enough for the token."""
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
@@ -277,14 +280,14 @@ def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
             continue
         address, _, port = words[3].rpartition(":")
         address, _, interface = address.strip("[]").partition("%")
-        user = _SOCKET_PROCESS.search(line)
+        process = _SOCKET_PROCESS.search(line)
         if port.isdecimal() and len(port) < 6:
             yield UdpSocket(
                 "0.0.0.0" if address == "*" else address,
                 int(port),
                 interface.rstrip("]"),
-                user[1] if user else "",
-                int(user[2]) if user else 0,
+                process[1] if process else "",
+                int(process[2]) if process else 0,
             )
 
 
@@ -305,6 +308,7 @@ def guest_agent(world: World) -> GuestAgent | Unknown:
     result = run_checked(world, *GUEST_AGENT_ROUTES.split(), having="local ")
     if isinstance(result, Unknown):
         return result
+    # A line is `local ADDRESS dev INTERFACE …`.
     rows = (line.split() for line in result.out.splitlines())
     return GuestAgent(
         installed and not any(_is_forwarding_off(parse_ini(decode_lines(data))) for data in files),

@@ -121,8 +121,8 @@ def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSna
 
 
 def probe_configurations(world: World) -> NodeSnapshot:
-    """Returns only the configuration texts and releases of a node, which takes a fraction of the time of
-    `ask`."""
+    """Returns only the configuration texts and releases of a node, which takes a fraction of the time that
+    all probes need."""
     facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES)).facts
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
@@ -130,11 +130,12 @@ def probe_configurations(world: World) -> NodeSnapshot:
 
 
 def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
-    """Yields the probes, each bound to its watched world, and delays the others until the probes that wait
-    have made their first reading.
+    """Yields the probes, each bound to its watched world. The probes with `waits`, which must come first,
+    get a head start: the others are held back until those have made their first reading, for at most
+    HEAD_START.
 
-    Otherwise those would compete with all others for that reading, and then wait while the processors are
-    idle."""
+    Otherwise that reading would compete with all other probes, and the pause after it would fall into a
+    time when the processors are idle."""
     ahead = [world for probe, world in watched.items() if probe.waits]
     deadline = time.monotonic() + HEAD_START
     for probe, world in watched.items():
@@ -147,9 +148,10 @@ def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) ->
     by_fact = {}
     for probe, world in watched.items():
         fact = facts[probe.kind]
-        late = [gap for gap in (fact, *world.needed, *world.gaps) if timed_out(gap)]
-        # A fact that is Unknown has no gaps. But a timeout is always reported.
-        if gaps := late or ([] if isinstance(fact, Unknown) else world.gaps):
+        timeouts = [gap for gap in (fact, *world.needed, *world.gaps) if timed_out(gap)]
+        # A rule skips an Unknown fact anyway, so that needs no gap. But a timeout is always recorded, and
+        # before any other failure.
+        if gaps := timeouts or ([] if isinstance(fact, Unknown) else world.gaps):
             by_fact[probe.kind.__name__] = gaps[0]
     return Gaps(by_fact)
 
@@ -177,6 +179,8 @@ def troubled(facts: Mapping[type, Any]) -> bool:
     services, log = facts.get(Services), facts.get(Log)
     if not isinstance(stack, Stack) or not (stack.configured or stack.corosync):
         return False
+    # If the quorum cannot be queried, that is trouble. So is a Pacemaker that has been used but does not
+    # answer.
     return (
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
         or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
@@ -202,6 +206,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     running = running if isinstance(running, RunningMap) else RunningMap({})
     listed = {node.nodeid for node in running.nodes if node.nodeid}
     token = number(running.keys.get("runtime.config.totem.token"))
+    # `rings` has corosync 2's fault flags. A token is late after half of its timeout, if that is known.
     return (
         (bool(listed) and listed != running.joined)
         or any(running.rings.values())
@@ -220,6 +225,7 @@ def _is_unhealthy(cluster: ClusterState) -> bool:
 
 def _has_symptoms(log: Log) -> bool:
     return any(
+        # `least` is the number of messages from which a symptom counts.
         (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.least
         for symptom in log.symptoms
     )

@@ -49,9 +49,12 @@ class Poller:
         self._ipv6 = address.family == 6
         self.target = (str(address), 0)
         self.asked: list[float] = []
+        """The time of each request, from time.monotonic."""
         self.answered: list[float] = []
+        """The time of each reply."""
         self.why = ""
         self._mark = os.urandom(8)
+        """Random bytes in each request, which identify the replies to it."""
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._work, daemon=True)
 
@@ -87,7 +90,8 @@ class Poller:
 
     def _ask(self, number: int, now: float) -> None:
         self.asked.append(now)
-        # No route, or the host is down: this silence is what we measure.
+        # Sending fails if there is no route or the host is down. That is part of the outage to measure, so
+        # the error is ignored.
         with contextlib.suppress(OSError):
             request = echo_request(self._mark, number, SMALL_PING, ipv6=self._ipv6)
             self._socket.sendto(request, socket.MSG_DONTWAIT, self.target)
@@ -120,6 +124,7 @@ def longest_silence(
     requests = [moment for moment in asked if start - REQUEST_INTERVAL <= moment <= end]
     request_gaps = [later - earlier for earlier, later in pairwise(requests)]
     longest = max([*reply_gaps, final_gap])
-    # The reply to the last request may still be on its way.
+    # The last silence is not an outage that continues if an earlier one was longer, or if it is so short
+    # that the reply may still be on its way.
     ended = final_gap < max(reply_gaps, default=0.0) or final_gap < 4 * REQUEST_INTERVAL
     return Silence(longest, max(request_gaps, default=REQUEST_INTERVAL), ended)

@@ -38,7 +38,8 @@ CRM_MON = ("crm_mon", "-1", "-r", "--output-as=xml")
 OLD_CRM_MON = ("crm_mon", "-1", "-r", "--as-xml")
 """The command for releases before 2.0.3."""
 INITIAL_TIMEOUT = 2.0
-"""Seconds for the call of crm_mon before all probes, which wait for it."""
+"""Timeout in seconds of the first call of crm_mon. It is short, as no probe starts before that call has
+ended."""
 UNFIT_CODES = (2, 5)
 """The return codes "invalid parameter" and "not installed". After a probe with one of them, the resource
 silently stays off that node."""
@@ -72,9 +73,9 @@ def recheck_state(
     Probes read at different moments. So if a resource has moved meanwhile, addresses, units and the CIB may
     contradict `state` although nothing is wrong."""
     changed = any(
-        (other.nodes, other.resources) != (state.nodes, state.resources)
-        for other in (before, _run_crm_mon(world))
-        if isinstance(other, ClusterState)
+        (reading.nodes, reading.resources) != (state.nodes, state.resources)
+        for reading in (before, _run_crm_mon(world))
+        if isinstance(reading, ClusterState)
     )
     return state._replace(at_work=state.at_work or changed, changed=changed)
 
@@ -123,11 +124,11 @@ def _is_in_transition(world: World, cluster: ClusterState) -> bool:
     """Returns whether the cluster is running a transition. The controller is only asked if a resource may
     not have its final role."""
     unpromoted = any(resource.unpromoted for resource in by_resource(cluster))
-    final = all(
+    settled = all(
         resource.active and not (resource.changing or resource.orphaned)
         for resource in cluster.resources
     )
-    return (unpromoted or not final) and dc_state(world, cluster) not in ("", IDLE)
+    return (unpromoted or not settled) and dc_state(world, cluster) not in ("", IDLE)
 
 
 def is_starting(world: World, cluster: ClusterState) -> bool:
@@ -283,9 +284,10 @@ def _read_failure(element: Element) -> Failure:
     interval = element.get("interval") or "0"
     suffix = f"_{task}_{interval}"
     match = _OPERATION_KEY.fullmatch(key)
+    # The key is RESOURCE_TASK_INTERVAL. The pattern is for keys that do not end with this task and
+    # interval, such as those of migrations, which have an additional part.
     name = key[: -len(suffix)] if key.endswith(suffix) else match[1] if match else key
     return Failure(
-        # The keys of migrations have an additional part.
         name or element.get("id") or "?",
         task,
         element.get("node") or "",

@@ -24,8 +24,11 @@ SEND_TIMEOUT = 2.5
 """Seconds for all pings and ARP probes together."""
 ARP_PROBES = 3
 ARP_GAP = 0.08
+"""Seconds to wait after each round of ARP probes."""
 _ARP_ETHERTYPE = 0x0806
 _ARP_REQUEST, _ARP_REPLY = (b"\0\1\x08\0\6\4\0" + kind for kind in (b"\1", b"\2"))
+"""The first eight bytes of an ARP packet: Ethernet, IPv4, their address lengths 6 and 4, and the
+operation."""
 
 
 def send(
@@ -100,6 +103,7 @@ def _open_arp_sockets(stack: ExitStack, interfaces: set[str]) -> dict[str, socke
 def _send_arp_probe(sock: socket.socket, address: str) -> None:
     with suppress(OSError):
         name, *_, mac = sock.getsockname()
+        # The ten zero bytes are the sender's IP address and the target's hardware address.
         packet = _ARP_REQUEST + mac + bytes(10) + socket.inet_aton(address)
         sock.sendto(packet, (name, _ARP_ETHERTYPE, 0, 0, b"\xff" * 6))
 
@@ -109,25 +113,28 @@ def _receive_arp_answers(interface: str, sock: socket.socket) -> Iterator[ArpAns
         # The loop is limited, as the network may be flooded.
         for _ in range(10_000):
             data = sock.recv(64)
+            # The sender's hardware address and IP address follow the eight fixed bytes.
             if len(data) >= 28 and data.startswith(_ARP_REPLY):
                 mac = ":".join(f"{byte:02x}" for byte in data[8:14])
                 yield ArpAnswer(socket.inet_ntoa(data[14:18]), interface, mac)
 
 
-# Measures one path with ICMP echo requests. Also runs on remote nodes, under Python 3.6.
-#
-# A healthy path costs 21 packets and 0.2 s. More follow only if some are lost, at most 150.
+# Measures one path with ICMP echo requests. A healthy path costs 21 packets and 0.2 s. More follow only if
+# some are lost, at most 150.
 
 SMALL_PING = 104
 """The size of a small ping in bytes, with the headers."""
 FIRST_PINGS, PACED_PINGS, BURST_PINGS = 20, 40, 30
 """The numbers of small pings: to notice a loss, to count it, and to distinguish it from a rate limit."""
 PING_GAP = 0.01
+"""Seconds between two of the first pings."""
 SEARCH_STEPS = 8
 """Each round of the search for the largest packet divides the range into this many parts."""
 SEARCH_ROUNDS = 5
 _SO_TIMESTAMP, _SOL_RAW, _ICMP_FILTER, _DO_NOT_FRAGMENT = 29, 255, 1, 2
+"""Constants of Linux's socket options. `_DO_NOT_FRAGMENT` is IP_PMTUDISC_DO."""
 _MTU_DISCOVER = {False: (socket.IPPROTO_IP, 10), True: (socket.IPPROTO_IPV6, 23)}
+"""The level and number of IP_MTU_DISCOVER or IPV6_MTU_DISCOVER, by whether the socket uses IPv6."""
 _TIMEVAL = struct.Struct("@ll")
 
 
@@ -138,10 +145,12 @@ class EchoSocket:
     def __init__(self, source: str, peer: str, deadline: float) -> None:
         self.deadline = deadline
         self.too_large = False
-        """Whether the kernel knows that the path's MTU is smaller. It then fragments other packets."""
+        """Whether a ping was refused because the kernel knows that the path's MTU is smaller. That does no
+        harm, as the kernel then fragments corosync's packets."""
         self.times: dict[int, float] = {}
         """The round trips in seconds, by sequence number."""
         self._sent: list[float] = []
+        """The time at which each ping was sent, by sequence number."""
         self._ipv6 = ":" in peer
         self._mark = os.urandom(8)
         self._socket = open_icmp_socket(ipv6=self._ipv6)
@@ -175,7 +184,7 @@ class EchoSocket:
             except OSError as error:
                 self._note(error)
             if gap:
-                # In a burst, all would meet the same short disturbance or rate limit.
+                # Without a pause, one short disturbance or a rate limit could hit all pings.
                 time.sleep(gap)
         return list(range(first, len(self._sent)))
 
@@ -198,7 +207,8 @@ class EchoSocket:
 
     @property
     def loss_timeout(self) -> float:
-        """Returns the seconds after which a ping counts as lost."""
+        """Returns the seconds after which a ping counts as lost: somewhat more than the slowest round trip
+        so far, or infinity before the first reply."""
         return 0.1 + 1.5 * max(self.times.values(), default=float("inf"))
 
     def _receive(self) -> None:
@@ -225,8 +235,10 @@ class EchoSocket:
 
 def echo_request(mark: bytes, number: int, size: int, *, ipv6: bool) -> bytes:
     """Builds a request of `size` bytes with all headers. `mark`: eight bytes that identify its reply."""
+    # The ICMP type of an echo request, and the bytes of the IP and ICMP headers together.
     kind, headers = (128, 48) if ipv6 else (8, 28)
-    # The padding adds nothing to the checksum. For IPv6 the kernel replaces it.
+    # The Internet checksum, the complement of the sum of all 16-bit words. The padding is zeros, and adds
+    # nothing. For IPv6 the kernel replaces the checksum.
     total = (kind << 8) + number + sum(struct.unpack("!4H", mark))
     checksum = 0xFFFF - (total % 0xFFFF or 0xFFFF)
     return struct.pack("!BBHHH", kind, 0, checksum, 0, number) + mark.ljust(size - headers, b"\0")
@@ -235,6 +247,8 @@ def echo_request(mark: bytes, number: int, size: int, *, ipv6: bool) -> bytes:
 def reply_number(mark: bytes, data: bytes, *, ipv6: bool) -> int | None:
     """Returns the sequence number if the packet is a reply with this mark. An IP header may come first."""
     position = data.find(mark)
+    # The mark follows the 8 bytes of the ICMP header, which begins with the type (129 or 0 for a reply) and
+    # ends with the sequence number.
     is_reply = position >= 8 and data[position - 8] == (129 if ipv6 else 0)
     return int.from_bytes(data[position - 2 : position], "big") if is_reply else None
 
@@ -244,9 +258,10 @@ def open_icmp_socket(*, ipv6: bool) -> socket.socket:
     try:
         sock = socket.socket(family, socket.SOCK_RAW, protocol)
     except PermissionError:
-        # Many systems allow these to all users.
+        # Many systems allow ICMP datagram sockets to all users (net.ipv4.ping_group_range).
         return socket.socket(family, socket.SOCK_DGRAM, protocol)
-    # Only echo replies: the peer's own pings must not fill the buffer.
+    # Lets only echo replies pass, so that the peer's own pings do not fill the buffer. The filter has a bit
+    # for each ICMP type to block; a reply is type 0, or for IPv6 type 129 (bit 1 of word 4).
     blocked = [0xFFFFFFFF] * 8
     blocked[4 if ipv6 else 0] ^= 2 if ipv6 else 1
     mask = struct.pack("@8I", *blocked)
@@ -289,11 +304,11 @@ def measure_path(echo: EchoSocket, path: Ping) -> Ping:
 
 
 def _count_loss(echo: EchoSocket) -> tuple[list[int], bool]:
-    """Sends more pings. Returns the sequence numbers that count, and whether a rate limit may explain the
-    loss.
+    """Sends a slow series of pings, and then a burst. Returns the sequence numbers that count, and whether
+    a rate limit may explain the loss. If there is no time to find out, it may.
 
-    A limit lets the same number pass per second however many are sent, but a bad link loses the same
-    share."""
+    A limit lets the same number pass per second however many are sent, but a bad link loses the same share
+    of both series."""
     if time.monotonic() + 2 * PING_GAP * PACED_PINGS + echo.loss_timeout > echo.deadline:
         return [], True
     start = time.monotonic()
@@ -303,12 +318,17 @@ def _count_loss(echo: EchoSocket) -> tuple[list[int], bool]:
     end = time.monotonic()
     if not echo.wait(paced + burst) or len(burst) < BURST_PINGS:
         return [], True
-    slow, fast = echo.answered(paced), echo.answered(burst)
-    by_limit = slow * (end - middle) / (middle - start)
-    if fast <= 2 * by_limit + 2 or fast / BURST_PINGS < 0.4 * slow / PACED_PINGS:
+    paced_answers, burst_answers = echo.answered(paced), echo.answered(burst)
+    # A rate limit would answer `by_limit` pings of the burst. It is suspected if not many more were
+    # answered, or if the burst's share of answers is below 40% of the slow series' share.
+    by_limit = paced_answers * (end - middle) / (middle - start)
+    if (
+        burst_answers <= 2 * by_limit + 2
+        or burst_answers / BURST_PINGS < 0.4 * paced_answers / PACED_PINGS
+    ):
         return paced, True
     # If only the burst has lost some, it was too much for a queue or a limit.
-    return (paced, True) if slow == PACED_PINGS else (paced + burst, False)
+    return (paced, True) if paced_answers == PACED_PINGS else (paced + burst, False)
 
 
 def _search_largest_packet(echo: EchoSocket, path: Ping) -> Ping:
@@ -320,6 +340,8 @@ def _search_largest_packet(echo: EchoSocket, path: Ping) -> Ping:
         sizes = sorted(
             {low + (high - low) * n // SEARCH_STEPS for n in range(1, SEARCH_STEPS)} - {low}
         )
+        # The first round also repeats the full size three times, in case the first large ping was lost by
+        # chance.
         sizes += [] if turn else [high] * 3
         numbers = echo.send([*sizes, SMALL_PING]) if sizes else []
         if len(numbers) <= len(sizes) or not echo.wait(numbers) or not echo.answered(numbers[-1:]):

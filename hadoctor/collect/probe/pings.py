@@ -53,6 +53,7 @@ def pings(world: World) -> Pings | Unknown:
     ]
     if not routes:
         return Pings(())
+    # The interface for each address that ARP can reach: IPv4 on a directly connected network.
     on_link = {
         address: route.expected
         for route in routes
@@ -68,7 +69,7 @@ def pings(world: World) -> Pings | Unknown:
     )
     if isinstance(replies, Unknown):
         return replies
-    # Linux answers for its addresses on each of its interfaces.
+    # This host may answer its own ARP probes, as Linux answers for its addresses on each of its interfaces.
     own_macs = {interface.mac for interface in interfaces.interfaces}
     answers = [answer for answer in replies.answers if answer.mac not in own_macs]
 
@@ -79,7 +80,8 @@ def pings(world: World) -> Pings | Unknown:
         route = by_peer[ping.peer]
         ping = ping._replace(own=route.own, node=names[route.listed])
         macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
-        # Some networks answer no ARP probes.
+        # Some networks answer no ARP probes. So if the peer answers pings, the lack of an ARP answer says
+        # nothing, and `macs` stays unknown.
         known = on_link.get(ping.peer) in replies.interfaces and (macs or not ping.answered)
         return ping._replace(macs=macs) if known else ping
 
@@ -107,7 +109,8 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
         ipv4 = [address for address in interface.addresses if address.literal.family == 4]
         floating = [address for address in ipv4[1:] if f'value="{address.literal}"'.encode() in cib]
         if floating and interface.has_arp:
-            # The fixed address shows whether a router answers for everything.
+            # The interface's first, fixed address is probed too. If another host answers even for that, it
+            # is a router that answers for every address (proxy ARP).
             wanted += [ipv4[0], *floating]
     if not wanted:
         return ArpAnswers()
@@ -128,7 +131,8 @@ CAPTURE_MIN, CAPTURE_MAX = 1.5, 2.1
 pings in that time."""
 PEERS_MAX = 31 * 8
 KNET_STATISTICS = (*STATISTICS[:3], "stats.knet.node")
-"""A command that no other probe shares, as its answers must come right before and after the capture."""
+"""The command for knet's counters. It differs from STATISTICS so that `gather.SharedAnswers` does not
+answer it with another probe's result: its readings must come right before and after the capture."""
 UNRESOLVED_NEIGHBOURS = ("ip", "neigh", "show", "nud", "failed", "nud", "incomplete")
 PROC_NET_FILES = ("snmp", "netstat", "snmp6", "udp", "udp6")
 ERROR_COUNTER = re.compile(
@@ -142,20 +146,24 @@ def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
     On a healthy node, this only makes the queries that other probes make at the same time anyway. With
     `always_listen`, it listens briefly even then, to find other senders."""
     before, due = query_statistics(optional(world)), world.now() + SAMPLE_INTERVAL
-    # A pause ends the head start of this probe, so that the others can start.
+    # Any pause tells `node._with_head_start` that this probe has made its first reading, so that the other
+    # probes can start.
     world.pause(0)
     cmap = running_map(optional(world))
     if isinstance(cmap, Unknown):
+        # If corosync runs but does not answer, its packets are traced on the ports in corosync.conf.
         hangs = cmap.kind is Missing.NO_ANSWER and world.root
         conf = read_corosync_conf(optional(world)) if hangs else cmap
         if isinstance(conf, Unknown) or not conf.links:
             return cmap
         return _trace_packets(world, RunningMap({}), sorted({link.port for link in conf.links}))
     ports = sorted({cmap.port(link) for link in cmap.links or (0,)})
-    state = "" if isinstance(before, Unknown) else before
+    statistics = "" if isinstance(before, Unknown) else before
     if not is_ring_troubled(
-        {RunningMap: cmap, Ring: read_ring(state), KnetLinks: read_links(state)}
+        {RunningMap: cmap, Ring: read_ring(statistics), KnetLinks: read_links(statistics)}
     ):
+        # With multicast (`cmap.group`), other clusters may send to the same address, so the probe always
+        # listens.
         wanted = world.root and (always_listen or cmap.group)
         brief = world.listen([], ports, BRIEF_CAPTURE) if wanted else Traffic().capture
         world.pause(min(SAMPLE_INTERVAL, max(0.0, due - world.now())))
@@ -174,6 +182,7 @@ def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic 
     """Captures corosync's packets, and compares the counters of knet and the kernel before and after
     that."""
     optional_world = optional(world)
+    # A little more than two of knet's ping intervals.
     seconds = min(CAPTURE_MAX, max(CAPTURE_MIN, 2.2 * cmap.ping_interval(0)))
     peers, links, errors = (
         _peer_addresses(optional_world, cmap),
@@ -244,6 +253,8 @@ def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
         decode_lines, world.reads([f"/proc/net/{name}" for name in PROC_NET_FILES], 1 << 20)
     )
     counters = dict(words for words in map(str.split, snmp6) if len(words) == 2)
+    # snmp and netstat have pairs of lines, `Udp: NAME …` and `Udp: VALUE …`. A counter is named as in
+    # nstat(8), such as UdpInCsumErrors.
     tables = [line.split() for line in snmp + netstat if line.strip()]
     for names, values in zip(tables[::2], tables[1::2], strict=False):
         counters |= {
@@ -251,6 +262,8 @@ def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
         }
     port_suffixes = tuple(f":{port:04X}" for port in ports)
     rows = (line.split() for table in sockets for line in table)
+    # In /proc/net/udp, column 1 is the local address with the port in hexadecimal, and column 12 counts the
+    # drops.
     drops = sum(number(row[12]) for row in rows if len(row) > 12 and row[1].endswith(port_suffixes))
     errors = {
         name: number(value) for name, value in counters.items() if ERROR_COUNTER.fullmatch(name)

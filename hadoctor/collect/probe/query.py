@@ -53,7 +53,8 @@ def run_checked(
 def command_failure(world: World, command: tuple[str, ...], why: str) -> Unknown:
     """Records and returns the failure of a command, with a remark if it did not run as root.
 
-    The daemons reject other users in many ways, and rarely mention missing permissions."""
+    The daemons reject other users with many different messages, which rarely mention permissions. So
+    without root, any unrecognised failure counts as a lack of permission."""
     remark = "" if world.root else " (not asked as root)"
     failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _failure_kind(why, root=world.root))
     return note_failure(world, failure)
@@ -69,6 +70,7 @@ def _failure_kind(why: str, *, root: bool) -> Missing:
 
 def error_line(result: CommandResult) -> str:
     """Returns the error message of a failed command: the last line, unless that belongs to a usage text."""
+    # XML is no message to quote. Empty output is replaced with "<", so that it also gives the exit code.
     lines = (result.err.strip() or result.out.strip()).splitlines() or ["<"]
     line = next((line for line in lines if INVALID_OPTION in line), lines[-1]).strip()
     return f"exit code {result.code}" if line.startswith("<") else line
@@ -83,7 +85,7 @@ def field_value(output: str | None, name: str) -> str:
 # Reads the XML output of Pacemaker's tools (--output-as=xml).
 
 
-# Most nodes give the same answers, and crm_mon is asked three times on each.
+# The cache pays off because most nodes give the same answers, and crm_mon is asked three times on each.
 @lru_cache(maxsize=8)
 def parse_xml_output(command: str, text: str) -> Element | None:
     """Returns the root element, usually `<pacemaker-result>`, or None if the text is not complete XML (old
@@ -129,7 +131,8 @@ def sample_twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
     world.pause(SAMPLE_INTERVAL)
     after = ask()
     passed = world.now() - start
-    # The clock may have been changed meanwhile.
+    # The node's clock may have been set meanwhile, so an implausible duration is replaced with the planned
+    # one.
     return (
         before,
         after,

@@ -14,8 +14,7 @@ from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.tasks import timed_resolve
 from hadoctor.collect.probe.world import CommandResult, PlainOutput, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts import interfaces as ip_addr
-from hadoctor.facts.interfaces import Interface, Interfaces
+from hadoctor.facts.interfaces import Interface, Interfaces, read_interfaces
 from hadoctor.facts.node.identity import Here, Identity
 from hadoctor.facts.node.network import (
     Answer,
@@ -64,6 +63,7 @@ class RouteTableEntry(NamedTuple):
     scope: str
     metric: int
     has_preference: bool
+    """Whether the line has `pref`, which only IPv6 routes have."""
 
 
 def read_table_entry(line: str) -> RouteTableEntry:
@@ -91,7 +91,8 @@ def read_main_table(output: str, family: int) -> Iterator[RouteTableEntry]:
             continue
         entry = read_table_entry(line)
         base = parse(entry.destination.partition("/")[0])
-        # Only IPv6 routes have a preference.
+        # `default` does not show its IP version, and `table all` lists both. Only IPv6 routes have a
+        # preference, so such a default route is not one of IPv4.
         is_default = entry.destination == "default" and (family == 6 or not entry.has_preference)
         if is_default or (isinstance(base, Literal) and base.family == family):
             yield entry
@@ -130,7 +131,7 @@ def own_interfaces(world: World) -> Interfaces | Unknown:
     result = run_checked(world, "ip", "-j", "addr")
     if isinstance(result, Unknown):
         return result
-    return ip_addr.read_interfaces(Source("ip -j addr", result.out.encode("utf-8", "replace")))
+    return read_interfaces(Source("ip -j addr", result.out.encode("utf-8", "replace")))
 
 
 def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Route]:
@@ -142,7 +143,8 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
         if any(isinstance(parse(entry.text), Name) for entry in entries)
         else Names(())
     )
-    # The host's addresses show which node it is: packets can only leave from these.
+    # `Here` is only used to turn the nodelist's entries into addresses, so it needs no host name. This host
+    # is the node that has one of its addresses, as packets can only leave from these.
     host = Here(interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved)
     nodes = [
         {
@@ -168,6 +170,8 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
                 and peer.family == source.family
             ):
                 on_link = network(peer, local.length) == local.network
+                # A peer in the same network should be reached through this address's interface. A /32 or
+                # /128 has no such network.
                 expected = local.interface if on_link and local.length < BITS[source.family] else ""
                 written = text if text != str(peer) else ""
                 yield Route(link, str(source), str(peer), expected=expected, written=written)
@@ -391,6 +395,7 @@ def _link_setup(
             decode_lines(world.read(f"/run/systemd/netif/links/{interface.number}", 16384))
         )
     )
+    # In the other states, systemd-networkd manages the interface.
     if link.get("ADMIN_STATE", "unmanaged") not in ("unmanaged", "initialized", "pending"):
         origin = link.get("NETWORK_FILE", "")
         drop_ins = link.get("NETWORK_FILE_DROPINS", "").strip('"').split()

@@ -198,8 +198,10 @@ RESOLVE_TIMEOUT = 4.0
 """Timeout of the resolver in seconds; its own timeouts for a silent name server are longer."""
 # From linux/memfd.h and linux/fcntl.h; Python has names for them since 3.8.
 _CLOEXEC_AND_SEALING = 1 | 2
+"""MFD_CLOEXEC and MFD_ALLOW_SEALING."""
 _ADD_SEALS = 1033
 _FIXED_SIZE = 2 | 4
+"""F_SEAL_SHRINK and F_SEAL_GROW."""
 
 
 def find_program(
@@ -223,8 +225,9 @@ def find_program(
 def run_program(command: tuple[str, ...], limit: float) -> CommandResult | Unknown:
     """Runs `command`, which begins with a path, for at most `limit` seconds.
 
-    The output goes to files in memory with a maximum size: the disk may be full, a program may print
-    endlessly, and a child that keeps a pipe open would block us."""
+    The output goes to files in memory with a maximum size. Files on disk would fail if the disk is full, a
+    program may print endlessly, and reading a pipe would block as long as any child of the program keeps it
+    open."""
     name = os.path.basename(command[0])
     with _open_output_file() as out, _open_output_file() as err:
         try:
@@ -370,6 +373,7 @@ class ProcessList:
         self._names = {pid: process_name(pid) for pid in pids}
 
     def named(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
+        # If even process 1 is invisible, /proc is mounted with hidepid.
         if os.geteuid() != 0 and not self._names.get(1):
             why = "needs root: other users' processes are hidden here"
             return Unknown(why, Missing.NO_PERMISSION)
@@ -380,7 +384,9 @@ class ProcessList:
         return tuple(filter(None, processes))
 
     def _process(self, pid: int, name: str) -> ProcessInfo | None:
-        # A new process has its name before its arguments; an ending one loses its arguments first.
+        # The details are read first and the state afterwards. An ending process loses its arguments before
+        # its name, so this order drops it as a zombie (Z) or dead (X) instead of returning it without
+        # arguments.
         process = self._details(ProcessInfo(name, pid))
         try:
             state, in_our_namespace = _process_state(pid)

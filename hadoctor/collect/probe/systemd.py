@@ -136,8 +136,8 @@ def services(world: World) -> Services | Unknown:
 
 
 def _has_unread_drop_in(world: World, service: Service) -> bool:
-    """Returns whether systemd has not read a drop-in yet. If the folder itself is new, systemd does not
-    notice the change (systemd 252)."""
+    """Returns whether a unit has a drop-in file that is not among the DropInPaths that systemd has read.
+    systemd's own NeedDaemonReload misses that if the drop-in's folder is new (systemd 252)."""
     if service.masked:
         return False  # systemd reports no drop-ins for a masked unit.
     known = {path.rpartition("/")[2] for path in service.drop_ins}
@@ -172,7 +172,7 @@ def read_service(name: str, properties: dict[str, str]) -> Service:
         int(text("NRestarts")) if text("NRestarts").isdecimal() else 0,
         words("DropInPaths"),
         text("FragmentPath"),
-        # systemd always says yes for a unit that it rejects.
+        # systemd always reports NeedDaemonReload=yes for a unit that it rejects, so that says nothing.
         text("NeedDaemonReload") == "yes" and not refused,
         words("After"),
         words("Wants", "Requires"),
@@ -273,7 +273,7 @@ def _properties(world: World, service: Service, *names: str) -> dict[str, str]:
 
 
 def _has_unmet_condition(world: World, service: Service) -> bool:
-    # The result is also "no" before the first start.
+    # ConditionResult is also "no" before the first start, but then there is no timestamp.
     values = _properties(world, service, "ConditionResult", "ConditionTimestamp")
     return values.get("ConditionResult") == "no" and bool(values.get("ConditionTimestamp"))
 
@@ -290,6 +290,7 @@ def _loader_error(world: World, service: Service) -> str:
 def _last_lines(world: World, service: Service) -> tuple[str, ...]:
     invocation = _properties(world, service, "InvocationID").get("InvocationID")
     matches = [f"_SYSTEMD_INVOCATION_ID={invocation}"]
+    # The period has no limits (0, 0), and the empty clue selects every line.
     excerpt = (
         world.on_node(read_journal, 0, 0, matches, JOURNAL_LINES_MAX, {"": 0})
         if invocation
@@ -333,7 +334,7 @@ UNITS_MAX = 500
 """Maximum number of names from the CIB to check."""
 PRIMITIVE_TAG = re.compile(rb"<(?:primitive|template)\b[^<>]*>")
 _CLASS = re.compile(rf'\bclass="(?:{"|".join(UNIT_CLASSES)})"'.encode())
-# Wildcards do not occur in the names of units.
+# The name of a unit. The pattern excludes wildcards, which systemctl would expand.
 _TYPE = re.compile(rb'\btype="([\w@:.\\-]+)"')
 
 
@@ -402,8 +403,8 @@ def restarts(world: World) -> Restarts | Unknown:
         return shown
     restarting = []
     for name, values in shown.items():
-        runs = values.get("ActiveState") == "active" and values.get("SubState") == "running"
-        if runs and values.get("Restart", "no") != "no" and values.get("Id", name) == name:
+        is_running = values.get("ActiveState") == "active" and values.get("SubState") == "running"
+        if is_running and values.get("Restart", "no") != "no" and values.get("Id", name) == name:
             restarting.append(Restarting(name, values["Restart"], values.get("FragmentPath", "")))
     return Restarts(tuple(restarting))
 
@@ -413,7 +414,8 @@ def _clustered_services(stored: bytes) -> Iterator[str]:
     run."""
     for name in units_in_cib(stored):
         stem = name.removesuffix(".service")
-        # A template without an instance name never runs.
+        # A template without an instance name never runs. A name with a dot is taken for another type of
+        # unit, and systemctl would take one with a leading dash for an option.
         if not stem.endswith("@") and "." not in stem and not stem.startswith("-"):
             yield f"{stem}.service"
     for agent in _AGENT.finditer(stored):

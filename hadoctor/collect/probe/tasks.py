@@ -49,6 +49,7 @@ def _change_times(places: list[str]) -> Iterator[float]:
 
 
 # Reads logs on the node, and returns only the lines that contain a clue: a text that marks a known message.
+# `clues` maps each such text to the number of lines to include before it.
 
 TAIL_BYTES = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""
@@ -94,6 +95,7 @@ def read_log_file(
         return data
     entries = read_text_log(data.decode("utf-8", "replace"), clues, now, None)
     records = tuple(entry for entry in entries if not 0 < entry.time < since)
+    # `tail` drops an incomplete first line, so a file that was cut gives a little less than TAIL_BYTES.
     return LogExcerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL_BYTES - 4096)
 
 
@@ -129,15 +131,16 @@ def read_old_logs(
 ) -> OldLogs:
     """Scans the journal and all log files for a period. `until` is 0 for now.
 
-    `signs` are the catalogue's marks of relevant lines. `settings` are configuration files that may name
-    further logs."""
+    `signs` are the search keys with which `Scanner` recognises the relevant lines. `settings` are
+    configuration files that may name further logs."""
     now = system.now()
     scanner, gaps = Scanner(signs, (since, until), now), []
     if not isinstance(system.stat("/run/systemd/system"), Unknown):
         try:
             scanner.add(JOURNAL, _journal(system, int(since), int(min(until or now, now)) + 1), now)
         except OSError as error:
-            # The end of a partly read journal would look as if the node had gone silent.
+            # A partly read journal is dropped, because the diagnosis would take its early end for the
+            # moment at which the node stopped logging.
             scanner.forget_last()
             gaps.append(f"the journal was not read ({error}); try a shorter period")
         if not system.root:
@@ -189,6 +192,7 @@ def _find_log_files(system: System, settings: list[str], gaps: list[str]) -> Ite
 
 def _zone_changes(since: float, now: float) -> Iterator[tuple[float, int]]:
     """Yields the local time and the time zone before and after each change of the zone, and now."""
+    # Zones are taken to change on the full hour, and only the last 400 days are searched.
     hours = range(int(max(since, now - 400 * DAY)) // 3600 * 3600, int(now), 3600)
     for hour in hours:
         before, after = (time.localtime(moment).tm_gmtoff for moment in (hour - 1, hour))
@@ -240,9 +244,12 @@ def _read_sudo_rules(listing: str) -> Iterator[tuple[str, bool]]:
         options, _, listed = body.partition("Commands:\n")
         # sudo wraps long lines.
         listed = re.sub(r"\n +", " ", listed)
+        # The last mention of the option counts, and `!authenticate` is NOPASSWD.
         needs_password = re.findall(r"(!?)\bauthenticate\b", defaults + options)[-1:] != ["!"]
-        # A group may have root as a member.
+        # The entry applies if it allows root, or any group (%) or netgroup (+), which may have root as a
+        # member.
         if re.search(r"(?<![\w!-])(?:ALL|root|#0)(?![\w-])|[%+]", users):
+            # Each match is the `!` that excludes a command, if there is one, and the command.
             for line in re.findall(r"(?m)^\t(?:sha\d+:\S+ )*(!?) *(.+)", listed):
                 yield line[1].replace("\\", "").strip(), not needs_password and not line[0]
 
@@ -256,6 +263,8 @@ def _matches_sudo_rule(rule: str, command: str) -> bool:
     same_program = any(
         fnmatchcase(alias, program) for alias in (path, path.replace("/usr/", "/", 1))
     )
+    # Where the command has an unknown ending (`prefix*`), any ending that the rule has after the same
+    # prefix is accepted.
     for start in re.findall(r"(\S+)\*(?: |$)", actual):
         arguments = re.sub(re.escape(start) + r"[^\s*]+", start + "*", arguments)
     return rule == "ALL" or (same_program and fnmatchcase(actual, arguments or "*"))
@@ -277,12 +286,15 @@ class RedisReplication(NamedTuple):
     """The reply of Redis to `INFO replication`."""
 
     primary: bool
+    """Whether the instance has the role `master`."""
     history: str
     """The replication ID, which a primary and its replicas share. It is empty before Redis 4."""
     offset: int
     """How many bytes of that replication history the instance has."""
     linked: bool
+    """On a replica, whether its link to the primary is up."""
     syncing: bool
+    """On a replica, whether it is still copying the primary's data."""
     silence: int
     """On a replica, the seconds since it last heard from its primary."""
     online: dict[str, int]
@@ -326,6 +338,7 @@ def _send_redis_command(server: socket.socket, deadline: float, *words: bytes) -
             break
         reply += piece
         head, ended, body = reply.partition(b"\r\n")
+        # `$N` announces N bytes and a line end. Any other reply has a single line.
         size = re.fullmatch(rb"\$(\d{1,9})", head)
         if ended and (not size or len(body) >= int(size[1]) + 2):
             return reply
@@ -374,13 +387,14 @@ class KeySummary(NamedTuple):
     distinct: int = 256
     """The number of different bytes."""
     printable: bool = False
+    """Whether the key consists only of printable characters, like a typed password."""
 
 
 def key_summary(world: World, path: str) -> KeySummary:
     """Returns the hash of a key, and how random it looks.
 
-    Nobody can find a key of 128 bytes or more from the 16 digits that are kept of its hash. Shorter or
-    guessable keys get no hash."""
+    The hash has 16 digits, which is enough to compare the keys of nodes. A key with fewer than 128 bytes or
+    32 different bytes gets none, as somebody could find it by trying keys until the hash matches."""
     from hashlib import sha256
 
     data = world.read(path)
@@ -436,6 +450,7 @@ def file_excerpts(world: World, paths: list[str], size: int, pattern: bytes) -> 
         data = world.read(path, size)
         if not isinstance(data, Unknown):
             parts = re.split(b"(" + pattern + b")", data, flags=re.IGNORECASE | re.MULTILINE)
+            # The even parts are the texts between the matches. Only their line breaks are kept.
             parts[::2] = [b"\n" * between.count(b"\n") for between in parts[::2]]
             contents[path] = b"".join(parts)
     return contents

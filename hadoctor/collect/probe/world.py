@@ -21,6 +21,7 @@ SIZE_MAX = 16 * 1024 * 1024
 COMMAND_TIMEOUT = 5.0
 """Default time limit of a command, in seconds."""
 FOLDERS = ("/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin")
+"""The only folders in which programs are searched."""
 ENVIRONMENT = {"PATH": ":".join(FOLDERS), "LC_ALL": "C", "LANG": "C", "HOME": "/nonexistent"}
 SCRATCH_VARIABLES = ("TMPDIR", "CIB_shadow_dir")
 """The variables that tell crm_simulate where to put its own copy of a CIB."""
@@ -112,7 +113,8 @@ class Mounts(NamedTuple):
 
     @property
     def shared(self) -> list[str]:
-        """Returns the mount points that hang when the cluster or their server does."""
+        """Returns the mount points of network and cluster file systems, on which any access hangs when the
+        cluster or their server does."""
         kinds = ("nfs", "cifs", "smb", "ceph", "fuse", "gfs2", "ocfs2", "autofs", "lustre")
         return [path for path, kind in self.types.items() if kind.startswith(kinds) and path != "/"]
 

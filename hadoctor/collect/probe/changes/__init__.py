@@ -58,19 +58,19 @@ def find_changes(
     since, text = node.taken - LOOKBACK_SECONDS, node.texts.get(CIB)
     stored = text.data if isinstance(text, Text) else b""
     facts = _cib_facts(node)
-    model = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
-    uses = ResourceDependencies(world, model)
+    pacemaker = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
+    dependencies = ResourceDependencies(world, pacemaker)
     events = logged.read_change_events(world, node) if events is None else events
     installs = [event.time for event in events if event.kind == "package"]
     versions, boot = cib.read_versions(world, since, zone), _boot_time(world)
     sources = {
         "the CIB": versions
         if isinstance(versions, Unknown)
-        else list(cib.cib_changes(versions, model)),
-        "files": files.file_changes(world, roots, uses, since, installs),
+        else list(cib.cib_changes(versions, pacemaker)),
+        "files": files.file_changes(world, roots, dependencies, since, installs),
     }
     unread = {name: source for name, source in sources.items() if isinstance(source, Unknown)}
-    all_changes = list(logged.logged_changes(events, uses))
+    all_changes = list(logged.logged_changes(events, dependencies))
     all_changes += (
         change
         for source in sources.values()
@@ -144,6 +144,7 @@ def _boot_time(world: World) -> float | None:
     if isinstance(uptime, Unknown) or isinstance(init_stat, Unknown):
         return None
     running = re.match(rb"\d+\.\d+", uptime)
+    # The start time, in ticks since the kernel's boot, is the 20th field after the name in parentheses.
     started = re.search(rb"\) (?:\S+ ){19}(\d+) ", init_stat)
     if not running or not started:
         return None
@@ -158,11 +159,13 @@ def _collapse_boot(
     boot = boot or max((event.time for event in events if event.kind == "boot"), default=None)
     if boot is None:
         return all_changes
+    # The event `boot` is the beginning of a boot, and `booted` is systemd's "Startup finished".
     ends = (event.time for event in events if event.kind == "booted" and event.time > boot)
     end = min(ends, default=boot + BOOT_SECONDS_MIN)
     shutdowns = (
         event.time for event in events if event.kind == "host-stopping" and event.time < boot
     )
+    # A shutdown belongs to this boot if it began within the hour before.
     shutdown = max(
         (time for time in shutdowns if time > boot - 3600), default=boot - BOOT_SECONDS_MIN
     )
@@ -189,7 +192,8 @@ def _collapse_boot(
     ]
 
 
-# When the current problems of a node began.
+# When the current problems of a node began. The kinds of events are defined, with the log lines that they
+# stand for, in the .txt files below facts/logs/.
 
 SHUTDOWN_SECONDS = 120.0
 """Seconds within which all nodes stop if somebody stops the cluster."""
@@ -199,7 +203,7 @@ RECOVERY_SECONDS = 60.0
 """Seconds after which a resource that has started again counts as healthy."""
 
 
-def find_onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
+def find_onsets(node: NodeSnapshot, cib_xml: bytes, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields when each current problem began: stopped daemons, missing nodes, broken links, failed
     resources and log symptoms."""
     stack, running = node.facts.get(Stack), node.facts.get(RunningMap)
@@ -225,7 +229,7 @@ def find_onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iter
         if not link.connected:
             yield from _link_onset(link, events)
     if isinstance(cluster, ClusterState):
-        yield from _resource_onsets(cluster, cib, events)
+        yield from _resource_onsets(cluster, cib_xml, events)
     for symptom in log.symptoms if isinstance(log, Log) else ():
         if symptom.first:
             yield Onset(ProblemKind.LOG, symptom.kind, symptom.first, "the first such message")
@@ -252,7 +256,8 @@ def _daemon_onset(
         if event.kind in failing or (event.kind == "unit-failed" and event.values["unit"] == unit)
     ]
     stopped = [event.time for event in later if event.kind == stopping]
-    # Only the first exit counts, because `corosync -t` also logs "exiting normally".
+    # Prefers the first stop since the daemon worked, because a later `corosync -t` also logs "exiting
+    # normally". If it is not known to have worked, the last stop is used.
     stopped = [time for time in stopped if time >= worked > 0][:1] or stopped
     if failed or stopped:
         text = f"{daemon.value} {'failed' if failed else 'stopped'}"
@@ -262,17 +267,21 @@ def _daemon_onset(
 def _missing_node_onset(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields the time of the first membership without `node` since the last one with it.
 
-    A later restart changes nothing, unless the node had only left because the whole cluster was stopped."""
+    If this node's corosync restarts later, that time still counts. But it is discarded if `node` had left
+    in an orderly way and this corosync stopped soon after, as then the whole cluster was being stopped."""
     since: float | None = None
-    known, crashed, worked, nodeid = False, 0.0, 0.0, str(node.nodeid)
+    # A membership without the node only dates its absence if the log also has what came before: the start
+    # of corosync (the event `corosync`), or a membership with the node. The event `left` means that a node
+    # has vanished without a leave message.
+    has_earlier_state, crashed, worked, nodeid = False, 0.0, 0.0, str(node.nodeid)
     for event in events:
         if event.kind == "left":
             crashed = event.time
         elif event.kind == "corosync":
-            known = True
+            has_earlier_state = True
         elif event.kind == "ring-members" and nodeid in event.values["ids"].split():
-            since, known, worked = None, True, event.time
-        elif event.kind == "ring-members" and known:
+            since, has_earlier_state, worked = None, True, event.time
+        elif event.kind == "ring-members" and has_earlier_state:
             since = since or event.time
         elif event.kind == "stopped" and since and crashed < since - SAME_EVENT_SECONDS:
             since = None if event.time - since < SHUTDOWN_SECONDS else since
@@ -294,6 +303,7 @@ def _link_onset(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
         (event.time for event in events if (event.kind, event.values) == wanted), default=0.0
     )
     if start or down:
+        # A link that went down later than right after the start must have worked from the start until then.
         text, worked = (
             f"link {link.link} went down",
             start + SAME_EVENT_SECONDS if down > start + SAME_EVENT_SECONDS else 0.0,
@@ -301,17 +311,21 @@ def _link_onset(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
         yield Onset(ProblemKind.LINK, str(link.link), max(start, down), text, worked)
 
 
-def _resource_onsets(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
+def _resource_onsets(
+    cluster: ClusterState, cib_xml: bytes, events: Sequence[Event]
+) -> Iterator[Onset]:
     """Yields when each failed or stopped resource failed or stopped."""
     failed = {plain(failure.resource) for failure in (*cluster.failures, *cluster.unfit)}
     stopped = {plain(resource.id) for resource in cluster.resources if not resource.active}
     failures: dict[str, list[float]] = {}
     stops: dict[str, list[float]] = {}
-    for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib):
+    for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib_xml):
         attributes = dict(re.findall(r' ([\w-]+)="([^"]*)"', tag.decode("utf-8", "replace")))
         name, _, suffix = attributes.get("id", "").rpartition("_last_")
         time = attributes.get("last-rc-change", "")
         if re.fullmatch(r"[0-9]{1,11}", time):
+            # `…_last_failure_0` also records a probe that found the resource running (0) or promoted (8),
+            # which is no failure.
             if suffix == "failure_0" and attributes.get("rc-code") not in ("0", "8"):
                 failures.setdefault(plain(name), []).append(float(time))
             elif attributes.get("operation") == "stop":
@@ -336,9 +350,11 @@ def _first_failure_time(recorded: Sequence[float], events: Sequence[Event]) -> f
     """Returns the time of the first failure in the latest series. The CIB records only the last failure on
     each node."""
     earliest = max(recorded)
-    logged = (event.time for event in events if event.kind == "failed" and event.time < earliest)
+    logged_times = (
+        event.time for event in events if event.kind == "failed" and event.time < earliest
+    )
     starts = [event.time for event in events if event.kind == "started"]
-    for time in sorted((*recorded, *logged), reverse=True):
+    for time in sorted((*recorded, *logged_times), reverse=True):
         if earliest - time > FAILURE_GAP_MAX or any(
             time <= start < earliest - RECOVERY_SECONDS for start in starts
         ):

@@ -58,7 +58,7 @@ class CibVersion(NamedTuple):
     of_scheduler: bool
 
 
-def cib_changes(versions: Sequence[CibVersion], model: Pacemaker | None) -> Iterator[Change]:
+def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> Iterator[Change]:
     """Yields a change for each version that differs from the previous one by more than automatic edits."""
     for before, (time, number, after, _) in pairwise(versions):
         old_section, new_section = before.cib.first("configuration"), after.first("configuration")
@@ -72,10 +72,11 @@ def cib_changes(versions: Sequence[CibVersion], model: Pacemaker | None) -> Iter
         details = [quotable(describe_edit(edit, old, new), 110) for edit in edits[:EDITS_SHOWN]]
         details += [f"and {len(edits) - EDITS_SHOWN} more"] if edits[EDITS_SHOWN:] else []
         about = dict.fromkeys(
-            subject for edit in edits for subject in _affected_things(edit, old, new, model)
+            subject for edit in edits for subject in _affected_things(edit, old, new, pacemaker)
         )
         author = "" if by_daemon else _describe_author(after)
-        # A node has inputs only from the periods in which it was the designated controller.
+        # A node has inputs only from the periods in which it was the designated controller, so versions may
+        # be missing between two of them. The author is then only that of the last change.
         gap = before.of_scheduler and number != (before.number[0], before.number[1] + 1)
         text = f"the CIB was changed{', last' if gap and author else ''}{author}"
         version = f"{number[0]}.{number[1]}"
@@ -94,19 +95,21 @@ def read_versions(
     world: World, since: float, zone: int | None = None
 ) -> list[CibVersion] | Unknown:
     """Returns the stored versions of the CIB, the oldest first. `zone` is the time zone of a bundle, in
-    seconds east of UTC.
+    seconds east of UTC, and None for a live node.
 
-    A backup is a link to the file that was replaced, so it still has the time at which that file was
-    written. The scheduler's inputs and the copies in a bundle do not."""
+    A backup is a hard link to the file that was replaced, so its modification time is when that version was
+    written. That is not true of the scheduler's inputs and of the copies in a bundle, which are dated by
+    their attribute cib-last-written instead."""
     backups = _files_newest_first(world, CIB_FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
     if isinstance(backups, Unknown):
         return backups
     times: dict[str, float] = {}
-    for path, state in backups[:VERSIONS_MAX]:
-        times[path] = state.modified
-        if state.modified < since:
+    for path, backup_stat in backups[:VERSIONS_MAX]:
+        times[path] = backup_stat.modified
+        if backup_stat.modified < since:
             break
     paths, oldest = list(times), min(times.values(), default=world.now())
+    # The scheduler's inputs are only needed if the backups do not reach back to `since`.
     if oldest >= since and len(paths) < VERSIONS_MAX:
         inputs = _files_newest_first(world, SCHEDULER_INPUTS, SCHEDULER_INPUT_NAME)
         if isinstance(inputs, Unknown):
@@ -150,8 +153,9 @@ def _parse_number(text: str | None) -> int:
 
 
 def _is_automatic(edit: Parts, by_daemon: bool) -> bool:
-    """Returns whether Pacemaker or an agent made an edit. `by_daemon` alone does not decide, as a person's
-    change may be stored together with a daemon's later one."""
+    """Returns whether Pacemaker or an agent made an edit. `by_daemon` says that the version's last author
+    is a daemon. That decides only for edits of nodes, because Pacemaker may store a person's change and a
+    daemon's later one as one version."""
     return all(
         _AUTOMATIC_SETTING.match(part.name) or (by_daemon and part.key.section == "nodes")
         for part in edit
@@ -164,7 +168,7 @@ def _describe_author(cib: Element) -> str:
 
 
 def _affected_things(
-    edit: Parts, old: Objects, new: Objects, model: Pacemaker | None
+    edit: Parts, old: Objects, new: Objects, pacemaker: Pacemaker | None
 ) -> Iterator[thing.Thing]:
     """Yields the resources, nodes and options that an edit concerns."""
     for key, _, setting in edit:
@@ -172,7 +176,7 @@ def _affected_things(
         for name in sorted(names | {key.name} if key.section == "resources" else names):
             inside = (
                 member.id
-                for resource in (model.named(name) if model else ())
+                for resource in (pacemaker.named(name) if pacemaker else ())
                 for member in resource.walk()
             )
             yield from thing.resources(name, *inside)
@@ -183,8 +187,8 @@ def _affected_things(
 
 
 # Finds since when the temporary settings and orderly stops of a node have been in effect, and who made
-# them. A reported time is never earlier than the evidence shows, because repairs end old settings without
-# asking.
+# them. A reported time is never earlier than the evidence shows: a setting older than FORGOTTEN_AFTER
+# counts as forgotten, and repairs end such settings without asking.
 
 STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
@@ -207,7 +211,8 @@ def setting_origins(
     """Yields the origin of each temporary setting in the current CIB, by following it back through
     `versions`, which must not be empty.
 
-    The search stops at a missing version, in which somebody may have removed the setting for a while."""
+    The search stops at a gap in the version numbers, because somebody may have removed the setting in a
+    missing version and set it again."""
     if versions[-1].number != version_number(current):
         versions = [
             *versions,
@@ -237,8 +242,11 @@ def setting_origins(
 def _origin_in_version(
     key: str, older: CibVersion, newer: CibVersion, now: float, *, adjacent: bool
 ) -> Origin:
-    """Returns the origin of a setting that first appears in `newer`. Pacemaker stores changes in quick
-    succession as one version, with the last author."""
+    """Returns the origin of a setting that first appears in `newer`. `adjacent` says that no version is
+    missing after `older`.
+
+    Pacemaker stores changes in quick succession as one version, with the last author. So if versions are
+    missing, the author is unknown, but the time is still exact if `older` is only seconds older."""
     exact = newer.time < now and (adjacent or newer.time - older.time < SAME_EVENT_SECONDS)
     if adjacent and newer.cib.get("update-client") not in DAEMONS:
         user, node = (newer.cib.get(name) or "" for name in ("update-user", "update-origin"))
@@ -268,10 +276,12 @@ def _is_temporary(element: Element) -> bool:
 
 
 def attribute_origins(events: Sequence[Event], now: float) -> Iterator[Origin]:
-    """Yields the origins of the transient attributes standby and maintenance.
+    """Yields the origins of the transient attributes standby and maintenance, from the lines in which
+    pacemaker-attrd logs them (the event `set-aside`).
 
-    crmsh bypasses the daemon that logs them, so an old log line proves nothing. A daemon that starts logs
-    the existing attributes as new."""
+    crmsh changes these attributes without that daemon, so one may have been removed and set again with no
+    log line. A line that is old enough to make the setting count as forgotten is therefore ignored. No
+    origin is exact, as a starting pacemaker-attrd logs the existing attributes as new."""
     latest = {
         f"{name}[{event.values['node']}]": (event.time, event.values[name])
         for event in events
@@ -314,19 +324,22 @@ def _orderly_stop_time(name: str, events: Sequence[Event], *, masked: bool) -> f
     """Returns the time of the first stop since the daemon was last started, or None if a failure came with
     it.
 
-    The stop of a masked unit always fails, as systemd then signals all of its processes at once."""
+    If systemd was told to stop a masked unit, a failure is ignored. That stop always fails, as systemd then
+    signals all of the unit's processes at once."""
     working, stopping = _DAEMON_EVENTS[name]
-    stop, ordered, running, failed = None, False, name == "pacemaker", False
+    stop, stop_requested, running, failed = None, False, name == "pacemaker", False
     for event in events:
         about_unit = event.kind in ("unit", "unit-failed") and unit_name(event) == name
         verb = event.values.get("verb") if about_unit else None
-        # A daemon still works while it waits for the resources to stop.
-        if verb in ("Starting", "Started") or (event.kind == working and not ordered):
-            stop, ordered, running, failed = None, False, True, False
+        # A daemon still logs signs of work while it waits for the resources to stop, so these do not count
+        # as a new start once systemd is stopping it.
+        if verb in ("Starting", "Started") or (event.kind == working and not stop_requested):
+            stop, stop_requested, running, failed = None, False, True, False
         elif event.kind == name == "corosync":
             running = False  # `corosync -t` logs a start and a normal exit, too.
         elif verb == "Stopping" or (event.kind == stopping and running):
-            stop, ordered = stop or event.time, ordered or verb == "Stopping"
+            stop, stop_requested = stop or event.time, stop_requested or verb == "Stopping"
+        # An event about the unit without a verb is `unit-failed`.
         elif (about_unit and not verb) or (event.kind in _FORCED_STOP_EVENTS and stop is None):
             failed = True
-    return None if failed and not (masked and ordered) else stop
+    return None if failed and not (masked and stop_requested) else stop

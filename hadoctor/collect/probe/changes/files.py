@@ -59,6 +59,7 @@ REPAIRS_FOLDER = "/var/lib/hadoctor/repairs"
 BACKUP_FOLDERS = ("/root", "/var/backups")
 """Where people keep earlier versions, apart from the file's own folder."""
 DIFFERENCES_MAX = 12
+"""Maximum number of changed files that are compared with an earlier copy."""
 SAME_MOMENT, SAVE_SECONDS = 0.05, 60.0
 """In seconds: how close two times must be to count as equal, and how long saving a file may take."""
 INSTALL_SECONDS = 30.0
@@ -92,11 +93,13 @@ def file_changes(
     if isinstance(mounts, Unknown):
         # Any path might then be on a network file system that hangs.
         return mounts._replace(why=f"the mounts are not known: {mounts.why}")
-    risky = map(re.escape, mounts.shared)
-    skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in risky)))
+    shared_mounts = map(re.escape, mounts.shared)
+    skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in shared_mounts)))
     named = {path for paths in uses.named.values() for path in paths}
-    outside = sorted(path for path in (*named, *DAEMON_FOLDERS) if not re.search(skipped, path))
-    states = dict(zip(outside, world.stats(outside), strict=True))
+    checked_paths = sorted(
+        path for path in (*named, *DAEMON_FOLDERS) if not re.search(skipped, path)
+    )
+    states = dict(zip(checked_paths, world.stats(checked_paths), strict=True))
     folders = {
         path: state
         for path, state in states.items()
@@ -130,6 +133,7 @@ def file_changes(
         for change in _drop_package_changes(candidates, installs)
         if since <= change.time <= world.now() + 1
     ]
+    # Changes that concern a topic or a resource come first, then the latest, as only the first get a diff.
     kept.sort(
         key=lambda change: (
             change.topic is ChangeTopic.OTHER and not change.of_resources,
@@ -170,22 +174,25 @@ def _drop_package_changes(
 ) -> Iterator[Change]:
     """Yields the changes that do not come from packages. `candidates` pairs each change with whether a
     package manager may have made it."""
+    # Each logged installation counts as MANY_FILES changes, so that a single file near it exceeds the
+    # limit.
     times = sorted(
         [
-            *(change.time for change, possible in candidates if possible),
+            *(change.time for change, maybe_package in candidates if maybe_package),
             *list(installs) * MANY_FILES,
         ]
     )
-    for change, possible in candidates:
+    for change, maybe_package in candidates:
         near = bisect(times, change.time + INSTALL_SECONDS) - bisect(
             times, change.time - INSTALL_SECONDS
         )
-        if not possible or near <= MANY_FILES:
+        if not maybe_package or near <= MANY_FILES:
             yield change
 
 
 def _drop_host_setup(entries: Sequence[ChangedFile]) -> list[ChangedFile]:
-    """Returns the entries without the files that were written when the host got its name and was set up."""
+    """Returns the entries without the files that were written when the host was set up. That is assumed if
+    more than 10 files changed within 2 seconds of /etc/hostname."""
     setup_time = next(
         (entry.state.modified for entry in entries if entry.path == "/etc/hostname"), 0
     )
@@ -215,12 +222,15 @@ def _classify_changes(
     """Yields the changes that the times of each file show, each with whether a package manager may have
     made it."""
     below = _latest_change_below(entries)
-    # If a package has replaced somebody's own settings, that is worth a line.
+    # A file with a backup, such as `.rpmsave`, had somebody's own settings. Its replacement is reported
+    # even if a package made it.
     saved = {copy[1] for entry in entries if (copy := _BACKUP_NAME.fullmatch(entry.path))}
     for entry in entries:
         path, state, time = entry.path, entry.state, _change_time(entry)
+        # Creating or renaming a file sets its ctime and the mtime of its folder to the same moment.
         moved = abs(time - entry.folder) < SAME_MOMENT
-        # Many programs write a new file, and then move it into place.
+        # The content was written if the mtime is close to the ctime. Many programs write a new file and
+        # then move it into place, so a moved file is allowed more time.
         written = time - state.modified < (SAVE_SECONDS if moved else 1)
         current = FileState(path, state.kind, state.mode, state.owner, state.group)
         access = "had its permissions or timestamp changed"
@@ -229,7 +239,8 @@ def _classify_changes(
             if moved and is_absent(world, copy[1]):
                 yield _file_change(copy[1], time, f"was renamed to {os.path.basename(path)}"), False
         elif state.kind == "folder":
-            # On an overlay, the first write below a folder changes its ctime.
+            # On an overlay file system, the first write below a folder changes the folder's ctime. So the
+            # ctime only shows a change of permissions if it is later than all changes below.
             if not written and time - below.get(path, 0) > 1:
                 yield _file_change(path, time, access, permissions), True
         elif state.kind == "link":
@@ -264,15 +275,17 @@ def _find_removals(
     folders = {path: os.path.dirname(path) for path in missing}
     for path, folder in folders.items():
         state = world.stat(folder)
+        # The folder's time only dates the removal if no other file in it changed in that second.
         if not isinstance(state, Unknown) and (folder, round(state.modified)) not in times:
             change = _file_change(path, state.modified, "is missing, and its folder changed")
             yield change._replace(sort=NodeChangeKind.FOLDER), True
-    for path, state, parent in entries:
-        # An editor removes its own files when it ends, which may be long after it has saved.
+    for path, state, parent_modified in entries:
+        # An editor changes the folder when it ends and removes its temporary files, which may be long after
+        # it has saved. So the folder must be much newer than all files in it.
         only_folder_changed = (
             state.kind == "folder" and state.modified > below.get(path, 0) + 10 * SAVE_SECONDS
         )
-        created = abs(state.modified - parent) < SAME_MOMENT
+        created = abs(state.modified - parent_modified) < SAME_MOMENT
         if (
             only_folder_changed
             and not created
@@ -295,6 +308,7 @@ class _EarlierCopies:
         names = world.names(REPAIRS_FOLDER)
         folders = [
             f"{REPAIRS_FOLDER}/{repair}"
+            # Only the last five repairs are read.
             for repair in (() if isinstance(names, Unknown) else names[-5:])
         ]
         entries = world.reads([f"{folder}/entry.json" for folder in folders], 1 << 20)
@@ -309,10 +323,10 @@ class _EarlierCopies:
         copies = [*self._repaired.get(path, ())]
         folders = (folder, *BACKUP_FOLDERS)
         for place, names in zip(folders, self._world.listings(folders), strict=True):
-            for other in () if isinstance(names, Unknown) else names:
-                copy = other.startswith(name) and _BACKUP_NAME.fullmatch(other)
-                if (copy and copy[1] == name) or (other == name and place != folder):
-                    copies.append(f"{place}/{other}")
+            for candidate in () if isinstance(names, Unknown) else names:
+                copy = candidate.startswith(name) and _BACKUP_NAME.fullmatch(candidate)
+                if (copy and copy[1] == name) or (candidate == name and place != folder):
+                    copies.append(f"{place}/{candidate}")
         states = zip(copies, self._world.stats(copies), strict=True)
         dated = [
             (state.changed or state.modified, copy_path)

@@ -31,9 +31,11 @@ JOURNAL_MATCHES = (
     ["_SYSTEMD_UNIT=corosync.service", "_SYSTEMD_UNIT=pacemaker.service"],
 )
 """Groups of matches for journalctl. Each group is queried separately, so that a flood of one kind does not
-push out the others."""
+push out the others. The audit type 1325 is NETFILTER_CFG, a change of the firewall's rules."""
 AUTH_LOGS = ("/var/log/auth.log", "/var/log/secure")
 _HISTORY_KINDS = ("sudo", "ring-members", "boot", "host-stopping", "pacemaker-stopping")
+"""The kinds of events that are needed from the catalogue's history messages, besides those about
+changes."""
 _COROSYNC_VERBS = {"corosync": "Starting", "stopped": "Stopping"}
 """The verb of systemd that each event of corosync stands for. Without systemd, only these events show its
 starts and stops."""
@@ -57,7 +59,8 @@ def _event_kinds() -> list[catalogue.MessageKind]:
 
 
 def change_clues() -> dict[str, int]:
-    """Returns the texts that select the log lines about changes."""
+    """Returns the texts that select the log lines about changes, each with 0 as the number of context lines
+    to include before it."""
     return {wording.clue: 0 for kind in _event_kinds() for wording in kind.wordings}
 
 
@@ -124,17 +127,18 @@ def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
     if topic_of(tool) is ChangeTopic.OTHER and not _TOOLS.fullmatch(tool):
         return None
     if tool == "sed":
-        # Its script may replace one password with another, and name neither.
+        # sed's script may contain an old and a new password, without a keyword by which `redact_line` would
+        # recognise them. So only the path of the file is kept.
         arguments = "... " + arguments.rpartition(" ")[2] if " /" in arguments else "..."
     line = redact_line(quotable(tool + blank + arguments))
-    area = topic_of(tool) if topic_of(tool) is not ChangeTopic.OTHER else topic_of(line)
+    topic = topic_of(tool) if topic_of(tool) is not ChangeTopic.OTHER else topic_of(line)
     about = (
         used
         for word in line.split()
         for used in (*uses.users_of_unit(word), *uses.users_of_file(word))
     )
     text = f"{event.values['user']} ran '{line}'"
-    return Change(NodeChangeKind.COMMAND, event.time, text, line, area, tuple(about))
+    return Change(NodeChangeKind.COMMAND, event.time, text, line, topic, tuple(about))
 
 
 def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
@@ -150,14 +154,16 @@ def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> It
             for event in all_events
             if event.kind in _COROSYNC_VERBS
         ]
-    revived = [
+    # The event `unit-revived` is an automatic restart by systemd (`Restart=`).
+    auto_restarts = [
         (event.time, unit_name(event)) for event in all_events if event.kind == "unit-revived"
     ]
     corosync_times = [time for time, _, name in transitions if name == "corosync"]
     for name, group in groupby(
         sorted(transitions, key=lambda row: (row[2], row[0])), lambda row: row[2]
     ):
-        area, about = topic_of(name), (thing.unit(f"{name}.service"), *uses.users_of_unit(name))
+        # `about[0]` is the unit itself, and `about[1:]` are the resources that use it.
+        topic, about = topic_of(name), (thing.unit(f"{name}.service"), *uses.users_of_unit(name))
         if re.search(
             r"\.(?:mount|target|slice|scope|socket|timer)$|^target |dispatcher|tmpfiles", name
         ):
@@ -166,20 +172,25 @@ def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> It
             if action in ("stopped", "restarted") and _was_noticed_by_monitor(
                 all_events, time, about[1:]
             ):
-                yield Change(NodeChangeKind.UNIT, time, f"{name} was stopped", name, area, about)
-            # Pacemaker starts and stops its resources, and systemd what depends on corosync.
+                yield Change(NodeChangeKind.UNIT, time, f"{name} was stopped", name, topic, about)
+            # Three cases are automatic: Pacemaker starts and stops the units of its resources, systemd
+            # restarts a unit that has failed, and systemd starts and stops Pacemaker's units together with
+            # corosync.
             automatic = (
                 (bool(about[1:]) and action != "reloaded")
-                or any(unit == name and abs(time - at) < SAME_EVENT_SECONDS for at, unit in revived)
+                or any(
+                    unit == name and abs(time - at) < SAME_EVENT_SECONDS
+                    for at, unit in auto_restarts
+                )
                 or (
-                    area is ChangeTopic.PACEMAKER
+                    topic is ChangeTopic.PACEMAKER
                     and any(abs(time - at) < RESTART_SECONDS for at in corosync_times)
                 )
             )
-            if not automatic and (area is not ChangeTopic.OTHER or about[1:]):
+            if not automatic and (topic is not ChangeTopic.OTHER or about[1:]):
                 text = f"{name} was {action}"
                 yield Change(
-                    NodeChangeKind.UNIT, time, text, name, area, about, applies=action != "stopped"
+                    NodeChangeKind.UNIT, time, text, name, topic, about, applies=action != "stopped"
                 )
 
 
@@ -199,6 +210,8 @@ def _was_noticed_by_monitor(
 
 
 def unit_name(event: Event) -> str:
+    """Returns the name of the unit in an event. Before release 250, systemd logs the description of a unit
+    instead of its name."""
     name = event.values["unit"].removesuffix(".service")
     return "corosync" if name == "Corosync Cluster Engine" else name
 
