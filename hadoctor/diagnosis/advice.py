@@ -43,6 +43,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         return _with_probe_advice(cause, snapshots)
     root, condition = cause.finding, _observed_conditions(cause.finding)
     examined = {member.name for member in snapshots.members}
+    # All the missing nodes were reached over ssh (`visits`) and examined.
     if (
         condition is Condition.NODE_ABSENT
         and snapshots.visits
@@ -50,13 +51,15 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         and examined >= {*root.on}
     ):
         root = _with_peers_examined(root)
-    # Nobody can read the log of a node that ssh does not reach.
+    # The next steps ask for the log of a node. If that node is up but ssh does not reach it, the user is
+    # sent to its console instead.
     no_ssh = root.on and {host.name for host in snapshots.unreachable}.issuperset(root.on)
     known_alive = isinstance(root.finding.data, Alive)
     up_without_ssh = no_ssh and (
         known_alive or all(_answers_ping(name, snapshots) for name in root.on)
     )
-    # If the finding only knows that a vote is missing, it names no node whose log could be read.
+    # If the finding only knows that a vote is missing, its `about` is empty: it names no node whose log
+    # could be read.
     if (
         condition in NEXT_STEPS
         and not up_without_ssh
@@ -67,7 +70,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         root = _with_hardware_advice(root, snapshots)
     if condition in NEXT_STEPS and up_without_ssh:
         root = _with_console_advice(root, snapshots)
-    # Consequences need no advice: they go away with their cause.
+    # These consequences need no advice: they go away with their cause.
     consequences = (
         _with_fix(consequence, "")
         if _observed_conditions(consequence) in NEXT_STEPS
@@ -78,8 +81,9 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
 
 
 def _without_packet_paths(cause: Cause) -> Cause:
-    """Returns the cause without the consequences that only say where packets get lost. Those add nothing if
-    the root finding already says what drops the packets."""
+    """Returns the cause without the consequences that only say where packets get lost, which have a `Trail`
+    as their data. Those add nothing if the root finding says what drops the packets, and not merely that a
+    link is down."""
     if causal_role(cause.finding).shows & Condition.LINK_DOWN:
         return cause
     kept = (
@@ -122,26 +126,32 @@ def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     """Returns the finding about missing nodes with the advice to check their hardware, if they answer
     neither ssh nor pings. Their logs cannot be read in that case."""
     unreachable, origin = snapshots.unreachable, snapshots.asked_from
-    silent = [
+    unanswering = [
         host
         for host in unreachable
         if host.name in reported.on and host.kind is ConnectionFailure.OFF
     ]
-    if not silent or any(_answers_ping(host.name, snapshots) for host in silent):
+    if not unanswering or any(_answers_ping(host.name, snapshots) for host in unanswering):
         return reported
     notes = (
         *reported.finding.notes,
-        *(Note(evidence(sh("ssh -- {}", host.name)), host.why) for host in silent),
+        *(Note(evidence(sh("ssh -- {}", host.name)), host.why) for host in unanswering),
     )
-    title = f"check the power, console and network of {', '.join(host.name for host in silent)}"
-    if [member.name for member in snapshots.members] == [origin] and len(silent) == len(
+    title = (
+        f"check the power, console and network of {', '.join(host.name for host in unanswering)}"
+    )
+    # Only the node that ran ssh was examined, and no other node answers, so its own connection may be at
+    # fault.
+    if [member.name for member in snapshots.members] == [origin] and len(unanswering) == len(
         unreachable
     ):
         local_advice = f"check the cables and switch ports of {origin}, which reaches no other node"
         title = (
-            f"{local_advice}; then {title}" if len(silent) > 1 else f"{title}; then {local_advice}"
+            f"{local_advice}; then {title}"
+            if len(unanswering) > 1
+            else f"{title}; then {local_advice}"
         )
-        if len(silent) > 1:
+        if len(unanswering) > 1:
             # One broken cable is likelier than several dead nodes.
             reported = reported._replace(on=(origin,), affects=reported.on)
     why = "ssh gets no answer either, so a host is down or cut off"
@@ -177,7 +187,7 @@ def _with_console_advice(reported: Reported, snapshots: Snapshots) -> Reported:
 
 
 def _answers_ping(name: str, snapshots: Snapshots) -> bool:
-    """Returns whether a node's address has answered a ping or ARP, so that it is neither off nor
+    """Returns whether a node's address has answered a ping or ARP (`macs`), so that it is neither off nor
     unplugged."""
     measured = (member.facts.get(Pings) for member in snapshots.members)
     paths = (ping for fact in measured if isinstance(fact, Pings) for ping in fact.pings)
@@ -225,6 +235,7 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
                 _explains_ssh_failure(reported, host, snapshots.asked_from)
                 for reported in cause.findings
             ):
+                # The first two failures are OFF and HANGS.
                 why = (
                     "ssh does not get through"
                     if host.kind in _SSH_NETWORK_FAILURES[:2]
@@ -244,8 +255,11 @@ def _explains_ssh_failure(reported: Reported, target: Unreachable, origin: str) 
     if isinstance(reported.finding.data, Alive):
         # The host is known to be up, so the user should not be told to check its power.
         return target.kind is ConnectionFailure.OFF and target.name in reported.finding.data.names
+    # The finding traced corosync's packets to that node, and found that they get lost.
     if isinstance(reported.finding.data, Trail):
         return target.kind is ConnectionFailure.OFF and node(target.name) in about
+    # The finding measured a bad path to the node. If it is about an address, another host may be using that
+    # address.
     if is_measured(reported):
         failures = _SSH_NETWORK_FAILURES + (
             _SSH_WRONG_HOST_FAILURES if ThingKind.ADDRESS in kinds else ()

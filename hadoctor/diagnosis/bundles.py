@@ -20,7 +20,7 @@ from hadoctor.collect.bundle.tree import (
     logged_events,
 )
 from hadoctor.collect.bundle.world import BundleWorld
-from hadoctor.collect.inputs import snapshot as saved_facts
+from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.inputs.language import SAVED_FORMAT
 from hadoctor.collect.inputs.snapshot import (
@@ -31,8 +31,7 @@ from hadoctor.collect.inputs.snapshot import (
     installed_targets,
     subjects,
 )
-from hadoctor.collect.probe import changes as changes_probe
-from hadoctor.collect.probe import log
+from hadoctor.collect.probe import changes, log
 from hadoctor.collect.probe.changes import logged
 from hadoctor.collect.probe.configuration import Texts, read_texts
 from hadoctor.collect.probe.gather import Probe, call_or_unknown, gather
@@ -85,7 +84,7 @@ def snapshots_of_captures(
             f"{' and '.join(pair)} are in different clusters: diagnose one cluster at a time"
         )
     used = [capture for group in by_node.values() for capture in group]
-    unused = [capture for capture in captures if not any(capture is other for other in used)]
+    unused = [capture for capture in captures if not any(capture is selected for selected in used)]
     return Snapshots(
         members,
         origins=(*(_origin_of(capture, used=True) for capture in used), *map(_origin_of, unused)),
@@ -99,6 +98,7 @@ def _build_member(
 ) -> Member:
     node = merge_captures(captures)
     cluster_member = make_member(name, node, targets(installed_targets(node)))
+    # Without the hosts file, the rules of the layer "names" may miss defects.
     undecided_layers = (
         {"names": NOT_COLLECTED.why} if cluster_member.facts.get(Hosts) is NOT_COLLECTED else {}
     )
@@ -167,8 +167,9 @@ def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
         facts = snapshot_of_bundle(node, logged_events(node))
         yield NodeCapture(path, node.tool, facts, node.zone, undecided_rules(node), node.cleaned)
     for name, file in tree.files.items():
+        # Saved facts name their format near the start of the file.
         if name.endswith(".json") and SAVED_FORMAT.encode() in file.data[:200]:
-            yield NodeCapture(path, "saved facts", saved_facts.load(file.data))
+            yield NodeCapture(path, "saved facts", snapshot.load(file.data))
 
 
 def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCapture]]:
@@ -181,8 +182,8 @@ def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCaptu
     for capture in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
         newer = by_node.setdefault(capture.name, [])
         if all(
-            other.tool != capture.tool and _is_same_state(other.node, capture.node)
-            for other in newer
+            selected.tool != capture.tool and _is_same_state(selected.node, capture.node)
+            for selected in newer
         ):
             newer.append(capture)
     return by_node
@@ -191,6 +192,7 @@ def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCaptu
 def _is_same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
     """Returns whether two snapshots were taken close together, and agree on the state of the cluster."""
     states = (node.facts.get(ClusterState) for node in (newer, older))
+    # `sure` has the nodes that are online and not unclean.
     online = {state.sure if isinstance(state, ClusterState) else None for state in states}
     return newer.taken - older.taken <= SAME_STATE_SECONDS and len(online) == 1
 
@@ -198,6 +200,8 @@ def _is_same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
 def merge_captures(captures: Sequence[NodeCapture]) -> NodeSnapshot:
     """Returns the snapshot of the first capture, with its gaps filled from the other captures."""
     facts = _fill_gaps([capture.node.facts for capture in captures])
+    # `snapshot_of_bundle` takes Membership and Quorate from the CIB if corosync's own state is missing. If
+    # another capture has that state, they are dropped, and will be derived from it.
     for substitute, kind in ((Membership, RunningMap), (Quorate, QuorumState)):
         if isinstance(facts.get(kind), kind):
             facts.pop(substitute, None)
@@ -232,15 +236,24 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
     facts[Firewall] = recorded_firewall(node)
     if node.logs:
         facts[Log] = log.build_log(world, log.empty_log(world), events, list(node.logs))
+    # Other tools may not collect the drop-ins of logind.conf, which can override the action of the power
+    # key.
     if node.tool != "sos report":
         facts[PowerKey] = NOT_COLLECTED  # The drop-ins may be missing.
     if isinstance(facts[Names], Names):
-        # A name that is not in the hosts file may be in DNS.
+        # The probe could only use the hosts file. A name that is not in there may be in DNS, so it must not
+        # count as unresolvable.
         facts[Names] = Names(tuple(answer for answer in facts[Names].answers if answer.addresses))
     if isinstance(daemons := facts[Stack], Stack):
+        # If nothing shows that the node runs a cluster, the bundle may just lack those files, so the fact
+        # is unknown.
         clustered = daemons.corosync or node.files.get(CONF_FILE)
-        used = daemons.pacemaker_used or bool(node.files.text(PACEMAKER_LOG))
-        facts[Stack] = daemons._replace(pacemaker_used=used) if clustered or used else NOT_COLLECTED
+        pacemaker_used = daemons.pacemaker_used or bool(node.files.text(PACEMAKER_LOG))
+        facts[Stack] = (
+            daemons._replace(pacemaker_used=pacemaker_used)
+            if clustered or pacemaker_used
+            else NOT_COLLECTED
+        )
     node_snapshot = NodeSnapshot(
         node.name, node.taken, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
     )
@@ -248,7 +261,8 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
         state = status.cluster(node.taken)
         facts[ClusterState] = state._replace(starting=is_starting(world, state))
         facts[FenceHistory] = recorded_fence_history(node, events)
-        # Only the designated controller keeps these up to date.
+        # The CIB can stand in for corosync's missing output. But only a designated controller keeps its
+        # membership and quorum up to date.
         if state.dc and isinstance(facts[RunningMap], Unknown):
             facts[Membership] = status.membership()
         if state.dc and isinstance(facts[QuorumState], Unknown):
@@ -298,13 +312,15 @@ def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeS
     records = (
         record for text in texts for record in read_text_log(text, clues, node.taken, node.zone)
     )
-    fact = changes_probe.find_changes(
+    fact = changes.find_changes(
         world,
         node_snapshot,
         logged.extract_events(records, node_snapshot),
         list(_files_with_mtime(node)),
         node.zone,
     )
+    # The name of a CIB change is its version. Leave out the logged changes that the probe has already
+    # found, comparing admin_epoch and epoch.
     stored = {change.name for change in fact.changes if change.sort is NodeChangeKind.CIB}
     from_log = (
         change
@@ -327,6 +343,7 @@ def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
     """Yields the changes of the CIB that Pacemaker's own log records. Bundles contain few earlier versions
     of the CIB itself."""
     wanted = map(message_kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
+    # A clue is a text that a line must contain. The 0 asks for no lines of context before it.
     clues = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
     cib_events = (
         event
@@ -337,7 +354,7 @@ def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
         if event.time > node.taken - LOOKBACK_SECONDS
     )
     for change in list(configuration_changes([NodeLog(node.name, tuple(cib_events))]))[
-        -changes_probe.CHANGES_MAX :
+        -changes.CHANGES_MAX :
     ]:
         # A change without a tool was made by a daemon.
         if change.tool:

@@ -42,7 +42,10 @@ def group_by_cause(
     tree = CauseTree(placed)
     consequences_by_root: dict[Hashable, list[LocatedFinding]] = {}
     for parent in sorted(
-        tree.parents, key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares)
+        # The consequences are listed with the most severe first, and comparisons before the findings of
+        # single nodes.
+        tree.parents,
+        key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares),
     ):
         consequences_by_root.setdefault(placed[tree.root(parent)].key, []).append(placed[parent])
     scored = []
@@ -67,6 +70,8 @@ def group_by_cause(
 def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     """Returns the nodes that have the defect, which need not be the nodes that report it."""
     data = finding.reported.finding.data
+    # A failed resource names the nodes where it failed. A traced packet path (`Trail`) says whether the
+    # other node is at fault.
     on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
     elsewhere = (
         finding.named
@@ -169,6 +174,7 @@ class CauseTree:
                 kind = finding.reported.code, finding.reported.severity, finding.role, blocks
                 self._by_kind.setdefault(kind, []).append(number)
         for number in order:
+            # Skip a candidate that this finding itself explains, as that would make a cycle.
             best = next(
                 (n for n in self._candidates(findings[number]) if self.root(n) != number), -1
             )
@@ -183,6 +189,8 @@ class CauseTree:
 
     def _candidates(self, symptom: LocatedFinding) -> Iterator[int]:
         """Yields the positions of the findings that can explain `symptom`, the best one first."""
+        # For a comparison of nodes, the findings that show the defect on the blamed nodes come first, and
+        # among them those that keep a daemon from starting.
         clues = (
             clue
             for clue in symptom.clues
@@ -191,6 +199,9 @@ class CauseTree:
         yield from sorted(clues, key=lambda n: self.findings[n].reported.finding.blocks is None)
         possible = self._possible_causes(symptom, symptom.role.shows)
         peer_conditions = symptom.role.shows & PEER_SYMPTOMS
+        # Then come the causes on the same node, except for a comparison that shows trouble between nodes.
+        # Then those on any node that reports the same cluster-wide symptom, and last those on the network
+        # paths.
         if not (peer_conditions and symptom.role.compares):
             yield from self._local_causes(symptom, possible, symptom.on)
         if possible and symptom.role.shows & CLUSTER_WIDE:
@@ -216,10 +227,10 @@ class CauseTree:
     def _local_causes(
         self, symptom: LocatedFinding, possible: dict[int, LocatedFinding], on: frozenset[str]
     ) -> list[int]:
-        # Comparing the resources first is much faster than a full comparison if a thousand resources are
-        # down.
         """Returns the positions of the `possible` causes that are on the nodes `on` and are about the same
         things as `symptom`, the best one first."""
+        # Leave out the causes that are about other resources. `related` below would do that too, but much
+        # more slowly if a thousand resources are down.
         resources, resources_of = _resource_names(symptom), self._resources
         local = {
             n: cause
@@ -228,6 +239,7 @@ class CauseTree:
             and cause.on & on
         }
         if symptom.role.shows & PEER_SYMPTOMS:
+            # A comparison must be on the paths of such a symptom, which `causes_on_paths` tests.
             local = {n: cause for n, cause in local.items() if not cause.role.compares}
         about = symptom.reported.finding.about
         several_links = sum(component.kind is ThingKind.LINK for component in about) > 1
@@ -235,11 +247,12 @@ class CauseTree:
         for number, cause in local.items():
             cause_about = cause.reported.finding.about
             if several_links:
-                # Several links only fail together if all of them have the same fault.
+                # `related` requires a cause to affect all links of the symptom. So the findings of one rule
+                # about different links count together.
                 same_rule = (
-                    other.reported
-                    for other in local.values()
-                    if other.reported.code == cause.reported.code
+                    sibling.reported
+                    for sibling in local.values()
+                    if sibling.reported.code == cause.reported.code
                 )
                 cause_about += tuple(
                     component
@@ -261,6 +274,7 @@ class CauseTree:
             if component.kind is ThingKind.FILE
         )
         for numbers in self._by_kind.values() if files else ():
+            # All findings of a kind have the same code and severity, so the first one stands for them.
             sample = self.findings[numbers[0]].reported
             blocking = sample.finding.blocks and sample.severity >= symptom.reported.severity
             for number in numbers if blocking and sample.code != symptom.reported.code else ():
@@ -275,7 +289,8 @@ class CauseTree:
         return (
             # A constraint on the same resource is a better explanation than a lost node.
             not any(component.kind is ThingKind.RESOURCE for component in common),
-            # An error is listed anyway, but a warning would look unimportant without its effects.
+            # Prefer a cause whose root is less severe than the symptom. An error is listed anyway, but a
+            # warning would look unimportant without its effects.
             self.findings[self.root(number)].reported.severity >= symptom.reported.severity,
             not common,
             finding_sort_key(cause),
@@ -295,11 +310,14 @@ def _can_explain(cause: LocatedFinding, symptom: LocatedFinding, shown: Conditio
     """Returns whether `cause` can explain the conditions `shown` of `symptom`, regardless of their
     nodes."""
     cause_report, symptom_report = cause.reported, symptom.reported
+    # A rule does not explain itself, unless its findings each state what they show, as those about log
+    # messages do.
     if cause_report.code == symptom_report.code and not cause_report.finding.shows:
         return False
     if cause.role.shows & PEER_SYMPTOMS and shown & Condition.CUT_OFF:
         # `cause` is itself only a symptom of the network failure that `symptom` has measured.
         return False
+    # If both show the same condition, the one with the better evidence explains the other.
     if shown_by_both := cause.role.shows & symptom.role.shows:
         effects = shown_by_both if cause.role.evidence > symptom.role.evidence else Condition.NONE
     elif cause.role.compares and not shown & PEER_SYMPTOMS:
@@ -372,7 +390,8 @@ def _contributes_to(
         ) and _has_equally_severe_effect(candidate, symptom_root)
     same_subject = related(root.reported.finding.about, symptom_root.reported.finding.about)
     if symptom_root.role.shows & Condition.CUT_OFF:
-        # The node itself drops the packets, so a local finding that could drop them is more than a risk.
+        # The symptom shows that packets are being dropped on this node. So a finding on the same node that
+        # could drop them is probably the reason, and not just a risk.
         is_local = (
             bool(root.on & symptom_root.on)
             and not root.role.shows
@@ -414,6 +433,7 @@ def _is_only_on_failing_nodes(
     symptoms. Starting their daemons would not help in that case."""
     shown = reduce(or_, (causal_role(reported).shows for reported in symptom_cause.findings))
     return (
+        # The error is only on nodes with the symptom, and at least one examined node is free of that.
         root.on <= symptom.on < frozenset(examined)
         and root.reported.severity >= symptom.reported.severity
         and bool(root.role.certain & shown)
@@ -432,6 +452,8 @@ NodePath = frozenset[str]
 def causes_on_paths(symptom: LocatedFinding, causes: Mapping[int, LocatedFinding]) -> list[int]:
     """Returns the positions of the `causes` that cut the paths of `symptom`, the best one first."""
     by_path = [_causes_cutting(causes, symptom, path) for path in _symptom_paths(symptom)]
+    # Every path needs a cause, unless the paths were only inferred (not `exact`) and may include some that
+    # work.
     if not all(by_path) and (symptom.paths is None or symptom.paths.exact):
         return []
     return sorted(
@@ -483,12 +505,15 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
         # Each node has its own connection to the quorum device.
         return not cause.role.compares and cause.on <= symptom.named
     if len(path) == 1 and not symptom.named:
+        # The symptom names no other node, so a cause on any node may explain it.
         return True
     if cause.paths:
         # A ring needs all paths, so corosync drops the node at one end of a broken path. That node
         # then also loses the nodes that it can still reach.
         absent = symptom.role.is_peer_symptom and bool(symptom.role.shows & Condition.NODE_ABSENT)
         return path in cause.paths.pairs or (absent and path in cause.paths.separated)
+    # A cause that names no peer cuts all paths of its node. One that names peers cuts only the paths to
+    # them.
     if cause.role.compares or not cause.named:
         return bool(cause.on & path)
     return cause.on <= path and path - cause.on <= cause.named

@@ -38,13 +38,13 @@ def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
     from hadoctor.diagnosis.suspects import SuspectFinder
 
     suspects = SuspectFinder(snapshots)
-    first, *others = (
+    first, *later_causes = (
         cause._replace(leads=(*suspects.hints_for(cause), *cause.leads))
         if number < count and not is_deliberate(cause)
         else cause
         for number, cause in enumerate(causes)
     )
-    return [first._replace(leads=(*first.leads, *_unread_source_hints(snapshots))), *others]
+    return [first._replace(leads=(*first.leads, *_unread_source_hints(snapshots))), *later_causes]
 
 
 def is_deliberate(cause: Cause) -> bool:
@@ -105,7 +105,8 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
                         time=origin.time,
                     )
         elif known:
-            # A node that joined later knows less than one that saw the change.
+            # Prefer an origin that names the user, and then the oldest one: a node that joined later knows
+            # less than one that saw the change. Each entry is (node, origin, current time on the node).
             _, origin, node_time = min(
                 known, key=lambda entry: (not entry[1].user, entry[1].time - entry[2])
             )
@@ -136,6 +137,7 @@ def _format_time(origin: Origin, node_time: float) -> str:
         set_at, today = time.localtime(origin.time), time.localtime(node_time)
     except (OverflowError, OSError, ValueError):  # saved facts can hold any number
         return "an unknown time"
+    # The first three fields are the date, which is left out for today.
     clock = time.strftime("%H:%M" if set_at[:3] == today[:3] else "%Y-%m-%d %H:%M", set_at)
     return f"{clock} ({ago(node_time - origin.time)})"
 
@@ -234,6 +236,7 @@ def describe_recent_incident(members: Sequence[Member]) -> str:
 
     The line names no cause, because a diagnosis does not read the log lines that would show it."""
     worst = min((sign for member in members for sign in _incident_signs(member)), default=None)
+    # `worst` is (rank, age, description).
     return f"{worst[2]} {ago(worst[1])}" if worst else ""
 
 

@@ -48,7 +48,9 @@ class SnapshotItem(NamedTuple):
     """The name of the collection that contains the item. An item without a label marks its collection as
     complete, which means that anything not listed in it does not exist."""
     nature: Nature = Nature.SETTING
+    """Whether the item is expected to differ between nodes or over time."""
     topic: SymptomTopic = SymptomTopic.NONE
+    """The kind of symptom that a difference in this item could explain."""
     moves: bool = False
     """Whether the item may belong to a resource, and so move between nodes."""
 
@@ -66,12 +68,14 @@ def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]
 
     A fact that was only partly collected is left out, as a field may have its default by mistake. So is the
     result of a measurement, unless its type declares what to compare."""
+    # `Gaps` lists the facts that were only partly collected. `written` is the JSON of saved facts.
     gaps = node.facts.get(Gaps)
     saved_facts = json.loads(node.written).get("facts", {}) if node.written else {}
     for kind, fact in node.facts.items():
         probe = _probes_by_fact().get(kind)
         if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.of([kind])):
             continue
+        # A probe that sends packets or waits takes a measurement.
         if kind in COMPARISON_SPECS or not (probe and (probe.sends or probe.waits)):
             name = probe.name if probe else _class_name_as_words(kind)
             root = SnapshotItem(
@@ -97,7 +101,11 @@ def _comparison_spec(kind: Any) -> ComparisonSpec:
     if kind in COMPARISON_SPECS:
         return COMPARISON_SPECS[kind]
     return ComparisonSpec(
-        f"{_class_name_as_words(kind)} {{{kind._fields[0]}}}", None, Nature.SETTING, {}
+        # The title is a template with the first field, such as "route {target}".
+        f"{_class_name_as_words(kind)} {{{kind._fields[0]}}}",
+        None,
+        Nature.SETTING,
+        {},
     )
 
 
@@ -117,10 +125,13 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
     kind = type(record)
     declared = _comparison_spec(kind)
     parent = parent.with_field(Field(topic=declared.topic))
+    # A declared field that the record does not have is computed from the whole record by its `read`, so it
+    # gets the record as its value.
     for name, value in {**dict.fromkeys(declared.fields, record), **record._asdict()}.items():
         field = declared.fields.get(name, Field(nature=declared.nature))
         child = parent.with_field(field)._replace(collection=f"{parent.collection}/{name}")
         saved = saved_record.get(name) if isinstance(saved_record, dict) else None
+        # The title has already put this field into the label.
         is_in_label = f"{{{name}}}" in declared.title and f"{value}" in parent.label
         if child.nature is Nature.VARYING or is_in_label or isinstance(value, Unknown):
             continue
@@ -156,6 +167,7 @@ def _collection_items(
 
     `saved_values` is the collection as JSON, if it was loaded from saved facts."""
     if not field.partial:
+        # An item without a label marks the collection as complete.
         yield parent._replace(label="")
     template = field.words or f"{name} {{}}"
     if isinstance(values, Mapping):
@@ -217,6 +229,7 @@ def items_of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list
 
 def _line_items(text: Text, parent: SnapshotItem) -> Iterator[SnapshotItem]:
     """Yields an item for each line of a file. A shell assignment becomes a label with a value."""
+    # `parent` has no label, and so marks the file as complete.
     yield parent
     for line in shown(text.data).splitlines():
         content = " ".join(line.partition("#")[0].split())
@@ -236,6 +249,7 @@ def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
     parent = SnapshotItem("", collection=CONF, topic=SymptomTopic.NETWORK | SymptomTopic.DAEMONS)
     yield parent
     for path, entry in corosync.cmap.entries.items():
+        # Items of the nature OWN are compared over time, but not between nodes.
         nature = Nature.OWN if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
         yield parent._replace(label=f"{CONF}, {path}", value=entry.text, nature=nature)
 
@@ -252,17 +266,18 @@ def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]
         flags = {flag.lower(): flag in interface.flags for flag in ("UP", "NOARP", "MULTICAST")}
         settings = {**flags, "MTU": interface.mtu or None, "part of": interface.master}
         yield from _collection_items(settings, item, Field("{}", partial=True))
-        # A locally administered MAC address is often chosen at random at each boot.
+        # A locally administered MAC address is often chosen at random at each boot, so it is left out.
+        # These second digits are those without the "local" bit (value 2).
         mac = interface.mac if interface.mac[1:2] in "014589cd" else None
         per_node = item._replace(nature=Nature.OWN)
         yield from _collection_items({"hardware address": mac}, per_node, Field("{}", partial=True))
         # The kernel generates dynamic IPv6 addresses, and replaces them from time to time.
         lasting = (
-            address
-            for address in interface.addresses
-            if address.literal.family == 4 or not address.dynamic
+            assigned
+            for assigned in interface.addresses
+            if assigned.literal.family == 4 or not assigned.dynamic
         )
-        addresses = (f"{address.literal}/{address.length}" for address in lasting)
+        addresses = (f"{assigned.literal}/{assigned.length}" for assigned in lasting)
         routable = tuple(text for text in addresses if not text.startswith("fe80:"))
         yield from _collection_items(routable, item, Field("address {}"))
 
@@ -285,6 +300,7 @@ class FlatSnapshot(NamedTuple):
     facts: Facts
     items: tuple[SnapshotItem, ...]
     cib: bytes
+    """The XML of the CIB, which is not flattened; empty if there is none."""
     parts: frozenset[str]
     """The names of the facts and texts in the snapshot."""
 
@@ -298,6 +314,7 @@ class ItemDifference(NamedTuple):
 
     @property
     def item(self) -> SnapshotItem:
+        """Returns whichever of the two items exists, preferably the actual one."""
         return next(filter(None, self))
 
 
@@ -318,7 +335,8 @@ def flatten(facts: Facts) -> FlatSnapshot:
         )
         for item in items
     )
-    # Some items occur in two facts.
+    # Some items occur in two facts, so keep one of each. An item without a label is identified by its
+    # collection.
     unique = {
         (item.label, item.value if item.label else item.collection): item for item in truncated
     }
@@ -330,6 +348,7 @@ def flatten(facts: Facts) -> FlatSnapshot:
 
 def differences_over_time(current: FlatSnapshot, saved: FlatSnapshot) -> list[ItemDifference]:
     """Returns the differences between two snapshots of one node, including those in its state."""
+    # `str` leaves a text as it is: on one node, no names need to be masked.
     return _find_differences(current, saved, Nature.STATE, str)
 
 
@@ -355,9 +374,9 @@ def make_anonymizer(nodes: Iterable[Facts]) -> Anonymizer:
             words |= {configured.label, *(entry.text for entry in configured.addresses.values())}
         if isinstance(interfaces, Interfaces):
             words |= {
-                str(address.literal)
-                for address in interfaces.addresses
-                if not address.literal.loopback
+                str(assigned.literal)
+                for assigned in interfaces.addresses
+                if not assigned.literal.loopback
             }
 
     def replace_word(match: re.Match[str]) -> str:
@@ -387,9 +406,12 @@ def _find_differences(
             and not (item.moves and _moves_between_nodes(item.label, moving))
         ]
 
-    left, right = only_in(actual, reference), only_in(reference, actual)
-    left, right = _subtract(left, right, anonymize), _subtract(right, left, anonymize)
-    pairs = _pair_by_label(left, right, anonymize)
+    only_actual, only_reference = only_in(actual, reference), only_in(reference, actual)
+    only_actual, only_reference = (
+        _subtract(only_actual, only_reference, anonymize),
+        _subtract(only_reference, only_actual, anonymize),
+    )
+    pairs = _pair_by_label(only_actual, only_reference, anonymize)
     complete_in_actual, complete_in_reference = (
         {anonymize(item.collection) for item in snapshot.items if not item.label}
         for snapshot in (actual, reference)
@@ -461,6 +483,7 @@ def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     facts and in the facts of other nodes."""
     name, value = item.label.rpartition(" ")[2], item.value or ""
     text = f"{item.label} {value}".encode("utf-8", "replace")
+    # `totem.token` sounds like a secret, but is a timeout.
     named = is_secret_name(name.encode("utf-8", "replace")) and not name.endswith("totem.token")
     hidden = b"***" in text or name == "totem.key"
     return named or hidden or bool(secrets(text)) or masks.messages(text) != text
@@ -526,14 +549,14 @@ def symptom_profile(causes: Iterable[Cause], facts: Facts) -> SymptomProfile:
     return SymptomProfile(topic, frozenset(words))
 
 
-def _topic_of(shown: Condition) -> SymptomTopic:
-    if shown & _MEMBERSHIP_CONDITIONS:
+def _topic_of(conditions: Condition) -> SymptomTopic:
+    if conditions & _MEMBERSHIP_CONDITIONS:
         return SymptomTopic.NETWORK | SymptomTopic.DAEMONS
-    if shown & _NETWORK_CONDITIONS:
+    if conditions & _NETWORK_CONDITIONS:
         return SymptomTopic.NETWORK
-    if shown & _RESOURCE_CONDITIONS:
+    if conditions & _RESOURCE_CONDITIONS:
         return SymptomTopic.RESOURCES
-    return SymptomTopic.DAEMONS if shown else SymptomTopic.NONE
+    return SymptomTopic.DAEMONS if conditions else SymptomTopic.NONE
 
 
 def sort_by_relevance(
@@ -549,6 +572,8 @@ def sort_by_relevance(
     return sorted(
         differences,
         key=lambda difference: (
+            # In order: settings before states, which are effects; items that the symptom names; items of
+            # its topic; items of any topic; network items for a network symptom; and small collections.
             difference.item.nature is Nature.STATE,
             not profile.is_named_in(difference),
             not profile.has_topic_of(difference),
@@ -602,7 +627,11 @@ class NodeComparer:
                 else []
             )
             relevant = _relevant_differences(
-                differences, profile, explained=not causal_role(cause.finding).shows
+                # A finding that shows no condition is a defect and not a symptom, so it is its own
+                # explanation.
+                differences,
+                profile,
+                explained=not causal_role(cause.finding).shows,
             )
             for difference in relevant[:MAX_HINTS]:
                 if (key := frozenset(difference)) not in self._already_hinted:
@@ -612,6 +641,7 @@ class NodeComparer:
                     )
 
     def _faulty_nodes(self, cause: Cause) -> list[str]:
+        """Returns the examined nodes that a cause names, or else those that it is on."""
         blamed = self._roster.named(cause.finding) or cause.finding.on
         return [name for name in self._members if name in blamed]
 

@@ -74,6 +74,7 @@ def _compare_node(
     )
     unsorted = [*_cib_differences(*flattened, live.targets), *differences_over_time(*flattened)]
     differences = tuple(map(_describe_change, sort_by_relevance(unsorted, profile)))
+    # The facts and texts that only one of the two snapshots has, and that could not be compared.
     one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
     return Comparison(live.name, path, saved[path].taken, differences, one_sided)
 
@@ -130,6 +131,7 @@ def _cib_objects(cib: bytes, targets: Targets) -> Objects | None:
 
 def _describe_change(difference: ItemDifference) -> FactDifference:
     item = difference.item
+    # `_cib_differences` has already put the whole description into the label.
     if item.collection == CIB:
         text = item.label
     elif item.value is None:

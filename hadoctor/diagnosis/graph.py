@@ -170,6 +170,7 @@ def cause_sort_key(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object
     goes_last = not current_severity and (may_be_deliberate(root) or when_of(root) is When.PAST)
     worst_consequence = max((consequence.severity for consequence in cause.follows), default=0)
     return (
+        # Lower values come first, and False is lower than True.
         not current_severity,
         goes_last,
         indirectness,
@@ -231,14 +232,18 @@ def causal_role(reported: Reported) -> CausalRole:
     rule, finding = rule_of(reported.code), reported.finding
     if rule is None:
         return CausalRole()
+    # The finding comes from a log message, and states itself what it shows. A condition that it also causes
+    # is not a symptom, as the message gives the reason.
     if finding.shows:
         effects = finding.causes | direct_effects(finding.shows)
         certain = effects if finding.causes else Condition.NONE
         return CausalRole(LOGGED, finding.shows & ~finding.causes, finding.causes, effects, certain)
+    # A past event causes nothing in the present.
     if rule.when is When.PAST:
         return CausalRole(LOGGED, rule.shows, explains=rule.explains)
     certain_causes = rule.causes | finding.causes
     causes = certain_causes | rule.may_cause
+    # If the rule lowered the severity of this finding, none of its effects counts as certain.
     downgraded = (finding.severity or rule.severity) < rule.severity
     return CausalRole(
         COMPARED if compares_nodes(rule.code) else OBSERVED,
@@ -296,6 +301,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     are merged."""
     placed, measured = [], []
     for reported in findings:
+        # Measurements are only merged if there are several nodes.
         if is_measured(reported) and roster.names[1:]:
             measured.append(reported)
             continue
@@ -326,6 +332,8 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     ]
     for number, finding in enumerate(placed):
         if finding.role.compares:
+            # A comparison blames the nodes that it names. If it names none, it blames the nodes that report
+            # it if they are a minority, and otherwise all.
             minority = 2 * len(reporters[finding.key]) < len(all_nodes)
             blamed = finding.named or (finding.on if minority else all_nodes)
             placed[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
@@ -351,8 +359,11 @@ def _narrow_blame(
     best = [clue for clue in clues.values() if clue.role.shows & Condition.STALE_SETTINGS]
     blamed = frozenset(name for clue in best or clues.values() for name in clue.on) or comparison.on
     if not clues and comparison.role.causes == Condition.COROSYNC_DOWN:
-        # A file can only stop the daemon that reads it.
+        # The difference keeps corosync from starting, and a file can only stop the daemon that reads it. So
+        # the node with that file is blamed.
         blamed = frozenset({roster.owner(reported.finding.at)})
+    # `mirror` is the same difference as seen from the other file. Use it if the finding points at the file
+    # of a node that is not blamed.
     mirror = reported.finding.mirror
     if mirror and roster.owner(reported.finding.at) not in blamed:
         reported = reported._replace(finding=mirror)
@@ -390,13 +401,13 @@ def merge_measurements(
 
     groups: dict[tuple[str, tuple[Thing, ...]], list[_PathFinding]] = {}
     for measurement in map(with_nodes, measured):
-        # An examined node has itself checked whether a second host uses its address, which is more
-        # reliable.
+        # `owner` marks a finding that a second host uses the address of the named node. If that node was
+        # examined, it has checked this itself, which is more reliable.
         refuted = measurement.reported.finding.data == OnPath(
             owner=True
         ) and measurement.named <= set(roster.asked)
         if not refuted and not any(
-            _is_covered_by(measurement, with_nodes(other)) for other in comparisons
+            _is_covered_by(measurement, with_nodes(comparison)) for comparison in comparisons
         ):
             groups.setdefault(
                 (measurement.reported.code, _links_and_addresses(measurement)), []
@@ -438,8 +449,10 @@ def _merge_group(
     pairs = frozenset(pair for measurement in group for pair in _node_pairs(measurement, roster))
     # The node that all faulty paths have in common; both ends if there is only one path.
     blamed = frozenset.intersection(*pairs) or frozenset().union(*pairs)
+    # A fault of an address is with the node that has the address.
     if any(component.kind is ThingKind.ADDRESS for component in _links_and_addresses(group[0])):
         blamed = group[0].named or group[0].on
+    # The most severe measurement leads, preferably one from a blamed node.
     first, *others = sorted(
         group,
         key=lambda measurement: (-measurement.reported.severity, not measurement.on <= blamed),
@@ -453,7 +466,7 @@ def _merge_group(
         if not reported_pairs.issuperset(_node_pairs(measurement, roster))
     )
     finding = finding._replace(
-        notes=(*finding.notes, *(Note(other.at, other.message) for other in additional)),
+        notes=(*finding.notes, *(Note(extra.at, extra.message) for extra in additional)),
         about=tuple(
             dict.fromkeys(
                 component
@@ -462,7 +475,7 @@ def _merge_group(
             )
         ),
     )
-    # A ring needs all paths, so a blamed node may lose the others as well.
+    # A ring needs all paths, so a blamed node may also lose the nodes that it can still reach.
     separated = frozenset(
         frozenset((node, name)) for node in blamed for name in roster.names if node != name
     )

@@ -61,10 +61,10 @@ def diagnose(
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     # Pasted text never covers a whole cluster, so the report does not list what is missing.
     report = report._replace(causes=causes, findings=findings, unseen=())
-    shown = tuple(
+    recognised = tuple(
         dict.fromkeys(RecognisedOutput(part.source.reader.name, part.node) for part in parts)
     )
-    pasted = Pasted(shown, commands_to_request(causes, parts))
+    pasted = Pasted(recognised, commands_to_request(causes, parts))
     return run.Diagnosis(
         report, snapshots._replace(pasted=pasted), _pasted_history(parts, nodes, current_time)
     )
@@ -80,13 +80,14 @@ def _pasted_history(
     from hadoctor.diagnosis.history.run import build_history
 
     confs = (node.facts.get(Corosync) for node in nodes)
-    listed = (node for conf in confs if isinstance(conf, Corosync) for node in conf.nodes)
+    configured = (node for conf in confs if isinstance(conf, Corosync) for node in conf.nodes)
     names = {
-        str(node.nodeid): node.label for node in listed if node.nodeid and node.is_identifiable
+        str(node.nodeid): node.label for node in configured if node.nodeid and node.is_identifiable
     }
     result = build_history([log._replace(names=names) for log in node_logs])
-    # With only a selection of lines, such incidents would repeat a finding, or present a fatal error as an
-    # orderly shutdown.
+    # With only a selection of lines, an incident of unknown cause would just repeat a finding, and a
+    # shutdown that looks orderly may have followed a fatal error. So these are only kept if a node was
+    # fenced.
     vague = Trigger.UNKNOWN, Trigger.SHUT_DOWN
     incidents = tuple(
         incident
@@ -107,6 +108,7 @@ def _display_order(cause: Cause) -> tuple[bool, bool]:
 # command instead.
 
 _FACT_BY_COMMAND = {"crm_mon -1 -r --output-as=xml": ClusterState, "drbdsetup status --json": Drbd}
+"""For the commands that probes run: the fact that they yield, by which the pasted equivalent is found."""
 
 
 def with_pasted_sources(cause: Cause, parts: Sequence[ParsedPart]) -> Cause:
@@ -126,6 +128,7 @@ def _cite_pasted(reported: Reported, parts: Sequence[ParsedPart]) -> Reported:
 def _pasted_span(at: Span, parts: Sequence[ParsedPart]) -> Span:
     """Returns the pasted command that corresponds to `at`, or `at` itself if there is none. The quoted
     output is dropped, because it is in the format of the probe and not that of the pasted text."""
+    # The source is named "node:command", or just "command".
     node, colon, command = at.source.name.rpartition(":")
     if not isinstance(at.source, Evidence) or not (kind := _FACT_BY_COMMAND.get(command)):
         return at
@@ -206,6 +209,7 @@ def commands_to_request(
     )
     failed = data.nodes if isinstance(data, FailedOn) else ()
     named = (name.partition(".")[0] for name in (*about, *failed))
+    # Ask on the node that the finding is about, or else on the one that reports it.
     node = next(named, "") or next(iter(finding.on or nodes))
     node = "" if node == UNNAMED else node
     pasted = {part.source.reader.name: part.source.reader for part in nodes.get(node, ())}.values()

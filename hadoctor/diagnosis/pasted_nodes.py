@@ -96,6 +96,8 @@ class ParsedPart(NamedTuple):
     @property
     def node(self) -> str:
         """Returns the short name or the address of the node, or an empty string if the text has neither."""
+        # The node that the output itself states wins over the host in the shell prompt, unless it is only
+        # an address.
         stated, prompt = self.answers.node, known_host(self.source.part.node)
         name = prompt if prompt and _is_address(stated) else stated or prompt
         return name if _is_address(name) else name.partition(".")[0][:64]
@@ -123,6 +125,7 @@ def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
     return [
         ParsedPart(part, answers)
         for part in parts
+        # A reader with a `notation` is one for a configuration file.
         for answers in ([PartData()] if part.reader.notation else part.reader.read(part.part))
     ]
 
@@ -137,10 +140,12 @@ def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
         if part.node in groups or len(groups) < MAX_NODES:
             groups.setdefault(part.node, []).append(part)
     named = [name for name in groups if name]
+    # A status that lists all named nodes as offline must come from another node, which stays unnamed.
     if named and any(part.offline.issuperset(named) for part in groups.get("", ())):
         return groups
     if len(named) == 1:
         return {named[0]: list(parts)}
+    # Parts that are valid for all nodes do not need a node of their own.
     if named and all(map(_is_shared, groups.get("", ()))):
         groups.pop("", None)
     return groups
@@ -161,23 +166,24 @@ def pasted_members(
     latest = max(part.answers.taken for part in parts) or current_time
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
-        others = [
+        shared_parts = [
             _cluster_wide_content(part)
             for part in shared
             if id(part) not in node_part_ids and name not in part.offline
         ]
         configurations = {
-            **extract_configs([part.source for part in others]),
+            **extract_configs([part.source for part in shared_parts]),
             **extract_configs([part.source for part in node_parts]),
         }
         taken = max(part.answers.taken for part in node_parts) or latest
-        collected = _as_bundle(name, [*others, *node_parts], configurations, taken)
+        collected = _as_bundle(name, [*shared_parts, *node_parts], configurations, taken)
         # With several nodes, each finding is prefixed with its node. With one node, the message names it.
         prefix = (name or UNNAMED) if len(nodes) > 1 else ""
         node = _build_snapshot(
-            collected, [*others, *node_parts], configurations, "" if prefix else name
+            collected, [*shared_parts, *node_parts], configurations, "" if prefix else name
         )
         member = _build_member(node, prefix, configurations, targets(installed_targets(node)))
+        # These rules, and the layer "names", may miss defects in pasted text.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided=codes)
 
@@ -239,7 +245,8 @@ def _build_snapshot(
         running = facts.get(RunningMap, base.facts.get(RunningMap))
         facts[Log] = log._replace(names=_node_names_by_id(node, configurations.get(CONF), running))
     if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
-        # With full shared memory, the tools cannot connect even to a running daemon.
+        # With full shared memory, the tools cannot connect even to a running daemon. So their errors must
+        # not count as signs that the daemons are down.
         facts.pop(NoCluster, None)
         if Daemons in facts:
             facts[Daemons] = facts[Daemons]._replace(unreachable=())
@@ -252,10 +259,12 @@ def _build_snapshot(
         if isinstance(state := base.facts.get(ClusterState), ClusterState):
             facts.setdefault(ClusterState, simulated_state(cib.data, state))
         for path, _, part, _ in (parsed.source for parsed in parts if parsed.has_cib):
+            # Pad with blank lines, so that the line numbers are those of the pasted file. An XML
+            # declaration must stay at the very start.
             lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
             texts[CIB] = Text(path, b"\n" * lines_above + cib.data)
-    elif other := _pacemaker_excerpt(configurations):
-        texts[CIB] = Text(other.path, other.data)
+    elif crm_or_pcs := _pacemaker_excerpt(configurations):
+        texts[CIB] = Text(crm_or_pcs.path, crm_or_pcs.data)
     return base._replace(
         texts=_mark_not_pasted(texts), facts=_mark_not_pasted({**base.facts, **facts})
     )
@@ -294,14 +303,17 @@ def _build_member(
     partial = []
     if conf:
         source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
-        older = as_corosync_2(corosync.subject(source, targets.corosync), targets)
-        targets = (older and older.targets) or targets
+        # If only corosync 2 can run the file, check the node against that release.
+        for_corosync_2 = as_corosync_2(corosync.subject(source, targets.corosync), targets)
+        targets = (for_corosync_2 and for_corosync_2.targets) or targets
         # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
         if not conf.whole:
             excerpt = conf.read(source, targets)
             partial.append(
                 excerpt._replace(saved=prefix) if isinstance(excerpt, Subject) else excerpt
             )
+    # If the node has no CIB in XML, `_build_snapshot` has put the crm or pcs text in its place, and that
+    # needs its own reader.
     in_use = pacemaker and node.texts[CIB] == Text(pacemaker.path, pacemaker.data)
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
@@ -323,7 +335,8 @@ def simulated_state(cib: bytes, parsed: ClusterState) -> ClusterState:
     if (simulation := _run_scheduler(cib)) is None:
         return parsed
     state, actions = simulation
-    # The scheduler saves its input before it acts, so resources that it is about to start are not stuck.
+    # The CIB may be an input that the scheduler saved before it acted. So the resources that it is about to
+    # start count as pending, and not as stuck. `plain` removes the instance number of a clone.
     starting = (plain(action.resource) for action in actions if action.task in ("start", "promote"))
     pending = tuple(dict.fromkeys((*parsed.pending, *starting)))
     return parsed._replace(nodes=state.nodes, resources=state.resources, pending=pending)
@@ -384,6 +397,7 @@ def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
         return DiagnoseInput(captures, (), unreadable)
     results: list[ParsedPart | Input] = []
     for entry in unreadable:
+        # NO_BUNDLE only says that the file is not a bundle, so it may be text. Any other error stands.
         if entry.error != bundles.NO_BUNDLE:
             results.append(entry)
         elif entry.path == "-":
@@ -432,6 +446,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     if why := too_large("", data):
         return [Input(path, "unknown", why)]
     notation = notation_by_name(os.path.basename(path))
+    # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
     if notation in (LANGUAGE_CONF, CRM):
         reader = next(reader for reader in READERS if reader.notation == notation)
         return parse_parts(
@@ -446,6 +461,8 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
 def _has_only_commands(data: bytes) -> bool:
     """Returns whether a text is just crm or pcs commands, of which one changes something."""
     lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
+    # Each line becomes a `Prompt` if it is a command, or else stays text. `FENCE` stands for the border of
+    # a code block.
     typed = [parse_prompt(line, lambda _: False) or line for line in lines]
     commands = [line.command for line in typed if isinstance(line, Prompt)]
     other_lines = (line for line in typed if isinstance(line, str) and line not in ("", FENCE))

@@ -22,7 +22,7 @@ from hadoctor.facts.peers import cib_version, group_peers
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import node_lists as compare_node_lists
+from hadoctor.model.pacemaker.node_names import node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 if TYPE_CHECKING:
@@ -54,6 +54,7 @@ def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> 
     members = snapshots.members
     inputs = [source for node in members for source in node.inputs]
     inputs += (Input(host.name, "node", host.why) for host in snapshots.unreachable)
+    # The ssh route to each node, unless hadoctor ran on a member of the cluster.
     routes = (
         {} if snapshots.asked_from else {result.name: result.route for result in snapshots.visits}
     )
@@ -102,12 +103,14 @@ def without_outdated_cibs(report: Report, members: Sequence[Member]) -> Report:
     paths = {
         source.input.path
         for node, version in versions
+        # A node without a cluster state is not running Pacemaker.
         if version < newest and not isinstance(node.facts.get(ClusterState), ClusterState)
         for source in node.inputs
         if isinstance(source, Subject) and source.input.kind == "cib"
     }
     if not paths:
         return report
+    # A finding stays if an up-to-date file has it too, or if it compares the nodes.
     valid = {
         finding_key(reported)
         for reported in report.findings
@@ -150,6 +153,7 @@ def with_causes(report: Report) -> Report:
         for cluster in group_by_cluster(list(_saved_members(report)))
         if cluster
     ]
+    # The number of the cluster for each file of saved facts. Findings in other files get None.
     numbers = {member.subject.saved: n for n, cluster in enumerate(clusters) for member in cluster}
     per_cluster: dict[int | None, list[Reported]] = {}
     for reported in report.findings:
@@ -184,6 +188,7 @@ def _saved_members(report: Report) -> Iterator[Member]:
     files: dict[str, list[Subject]] = {}
     for subject in report.subjects:
         files.setdefault(subject.saved, []).append(subject)
+    # The subjects of a saved file are its configurations, followed by the node itself.
     for *inputs, node in files.values():
         if node.saved and node.language == NODE:
             name = node.input.path.removeprefix(node.prefix).partition(".")[0]
@@ -208,6 +213,8 @@ def _worst_severity(report: Report) -> Severity | None:
 
 def find_unrelated_pair(members: Sequence[Member]) -> tuple[str, str] | None:
     """Returns the names of two nodes whose clusters have no node in common, or None."""
+    # Each entry is a node's name with the names of all nodes in its cluster. The empty entry stands in if
+    # no node lists any.
     first, *others = [
         (member.name, names) for member in members if (names := _cluster_short_names(member))
     ] or [("", set())]
@@ -230,7 +237,7 @@ def group_by_cluster(members: Sequence[Member]) -> list[list[Member]]:
         candidates = (
             group
             for group in clusters
-            if member.name not in (other.name for other in group)
+            if member.name not in (existing.name for existing in group)
             and not find_unrelated_pair([*group, member])
         )
         if cluster := next(candidates, None):
@@ -242,25 +249,25 @@ def group_by_cluster(members: Sequence[Member]) -> list[list[Member]]:
 
 def absent_nodes(members: Sequence[Member]) -> tuple[str, ...]:
     """Returns the nodes that are configured in the cluster but are not among `members`."""
-    listed = {name for member in members for name in _configured_nodes(member)}
-    if len(listed) <= len(members):
+    configured = {name for member in members for name in _configured_nodes(member)}
+    if len(configured) <= len(members):
         return ()
     known = set(map(_short_name, Roster(members).aliases))
-    return tuple(sorted(name for name in listed if _short_name(name) not in known))
+    return tuple(sorted(name for name in configured if _short_name(name) not in known))
 
 
 def _cluster_short_names(node: Member) -> set[str]:
     """Returns the short names of all nodes in a node's cluster, or an empty set if it lists no peers."""
-    listed = _configured_nodes(node)
-    return set(map(_short_name, {node.name, *listed})) if len(listed) > 1 else set()
+    configured = _configured_nodes(node)
+    return set(map(_short_name, {node.name, *configured})) if len(configured) > 1 else set()
 
 
 def _configured_nodes(node: Member) -> set[str]:
     """Returns the nodes of a node's cluster, according to the CIB or else corosync.conf."""
     cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
     if isinstance(cib, Pacemaker) and cib.members:
-        node_lists = compare_node_lists(conf, cib) if isinstance(conf, Corosync) else None
-        removed = node_lists.only_in_cib if node_lists else []  # a rule reports them
+        compared = node_lists(conf, cib) if isinstance(conf, Corosync) else None
+        removed = compared.only_in_cib if compared else []  # a rule reports them
         return {member.name for member in cib.members if member.name and member not in removed}
     return (
         {node.name.text for node in conf.nodes if node.name}

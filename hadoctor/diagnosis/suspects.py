@@ -96,9 +96,11 @@ class _Problem(NamedTuple):
 
     shows: Condition
     about: frozenset[thing.Thing]
+    """The files, resources, options and other things that the findings are about."""
     explained: bool
     """Whether a rule has already found the reason."""
     blamed: tuple[str, ...]
+    """The nodes that the diagnosis holds responsible."""
     nodes: frozenset[str]
     """The nodes on which the cause must be; empty if it can be anywhere."""
 
@@ -107,6 +109,7 @@ class _SuspectChange(NamedTuple):
     """A change that may have caused a problem."""
 
     rank: int
+    """SAME_OBJECT, SAME_TOPIC or UNRELATED."""
     age: float
     """Seconds from the moment when the change took effect to the onset."""
     node: _NodeChanges
@@ -165,7 +168,8 @@ class SuspectFinder:
         suspects = sorted(
             self._suspects(self._describe_problem(cause)), key=lambda suspect: suspect.sort_key
         )
-        # That a daemon was started is no explanation for its failure to start.
+        # That a daemon was started is no explanation for its failure to start. `applies` is true for a
+        # start, restart or boot, which applies earlier edits.
         suspects = [
             suspect for suspect in suspects if not (suspect.is_onset and suspect.change.applies)
         ]
@@ -185,6 +189,7 @@ class SuspectFinder:
         for node, onset in self._onsets(problem):
             is_involved = not problem.nodes or node.name in problem.nodes
             until = onset.time if onset else node.fact.now
+            # A change before this time is not recent, and corosync has started well since.
             proven_before = min(
                 _last_good_start(node.fact.changes, onset), until - UNEXPLAINED_WINDOW
             )
@@ -218,8 +223,11 @@ class SuspectFinder:
             for name in names
         }
         nodes = frozenset(cause.finding.on) or self._roster.named(cause.finding)
-        # A comparison of nodes may find the broken path, but not what broke it.
+        # A finding that shows no condition, or that causes one, is itself the reason. A comparison of nodes
+        # is not: it may find the broken path, but not what broke it.
         explained = not root.shows or bool(root.causes and not root.compares)
+        # Trouble between nodes may come from a change on any node, unless the root finding is a plain
+        # defect on one of several examined nodes.
         anywhere = shows & PEER_SYMPTOMS and (self._alone or root.shows or root.compares)
         return _Problem(
             shows, frozenset(about), explained, cause.finding.on, frozenset() if anywhere else nodes
@@ -246,6 +254,7 @@ class SuspectFinder:
             if first and (delay is None or delay > UNEXPLAINED_WINDOW):
                 onset, delay = _shift_onset(first, node.clock_offset), 0
             if onset and onset.trouble is ProblemKind.NODE:
+                # An onset well after the earliest one is a later attempt of this node to join.
                 rejoins = delay and delay > DETECTION_SPREAD
                 text = f"{node.name} failed to rejoin" if rejoins else blamed[0].text
                 onset = onset._replace(text=text)
@@ -303,6 +312,9 @@ def _find_onset(node: _NodeChanges, problem: _Problem) -> Onset | None:
     for trouble in ProblemKind:
         onsets = [onset for onset in node.fact.onsets if onset.trouble is trouble]
         matching = [onset for onset in onsets if onset.name in names]
+        # Trouble with a daemon, a node or a link counts if the problem shows a fitting condition, even if
+        # no name matches. A stopped resource without an onset of its own takes the latest one of any
+        # resource.
         if trouble in _CONDITIONS_BY_TROUBLE:
             matching = (
                 (matching or onsets) if problem.shows & _CONDITIONS_BY_TROUBLE[trouble] else []
@@ -321,6 +333,7 @@ def _find_onset(node: _NodeChanges, problem: _Problem) -> Onset | None:
 def _onset_of_loss(onsets: Sequence[Onset], never_joined: frozenset[str]) -> Onset:
     """Returns the earliest onset for missing nodes, with a text that names them. Only a node that is known
     to have been a member is said to have gone missing."""
+    # `worked` is when the node last became a member, or 0.
     lost = [onset for onset in onsets if onset.worked or onset.name not in never_joined]
     first = min(lost or onsets, key=lambda onset: onset.time)
     names = listed(
@@ -338,6 +351,7 @@ def _is_successful_start(change: Change, onset: Onset | None) -> bool:
     """Returns whether `change` is a boot or a start of corosync after which the cluster worked. Such a
     change is not suspect."""
     if change.sort is NodeChangeKind.BOOT:
+        # `worked` is when the affected part last started to work.
         return onset is None or change.time < onset.worked
     starts = change.sort is NodeChangeKind.UNIT and change.topic is ChangeTopic.COROSYNC
     return starts and onset is not None and change.time < onset.worked - 1
@@ -430,12 +444,12 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
             details = (*details, command.text)
         # A boot applies all edits, so it does not single out one edit among many.
         applying = (
-            other
-            for other in others
-            if other.sort is not NodeChangeKind.BOOT or not _is_bulk_edit(change, others)
+            candidate
+            for candidate in others
+            if candidate.sort is not NodeChangeKind.BOOT or not _is_bulk_edit(change, others)
         )
         if applied_by := next(
-            (other for other in applying if _puts_into_effect(other, change)), None
+            (candidate for candidate in applying if _puts_into_effect(candidate, change)), None
         ):
             joined |= {
                 applied_by,
@@ -450,7 +464,8 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
 
 
 def _collapse_restarts(changes: Sequence[Change]) -> list[Change]:
-    """Returns the changes with each pair that disables and enables a resource replaced by one restart."""
+    """Returns the changes with each pair that disables and enables a resource replaced by one restart: the
+    second change is kept, and marked as one that `applies` earlier edits."""
     kept: list[Change] = []
     for change in changes:
         toggles = {
@@ -482,6 +497,8 @@ def _puts_into_effect(later: Change, edit: Change) -> bool:
         return False
     if edit.topic is ChangeTopic.OTHER:
         return bool(set(later.about) & set(edit.about))
+    # A boot applies any edit. A restart only applies the edits of its own topic, and none that concern the
+    # whole host.
     return later.sort is NodeChangeKind.BOOT or (
         later.topic is edit.topic and edit.topic is not ChangeTopic.HOST
     )
@@ -489,6 +506,7 @@ def _puts_into_effect(later: Change, edit: Change) -> bool:
 
 def _made_change(command: Change, change: Change) -> bool:
     """Returns whether `command` probably made `change`, judging by its words and its time."""
+    # A delay down to -1 second is accepted, as one of the times may be rounded.
     delay, words = change.time - command.time, command.name.split()
     if change.sort is NodeChangeKind.FILE:
         return -1 < delay < EDITOR_DELAY and change.name in words

@@ -4,4 +4,7 @@
 * `incident` defines the result, and merges the events of all nodes.
 * `clocks` puts the logs on one clock, and gives each node one name.
 * `nodes/` explains why nodes left the cluster or were fenced.
-* `resources/` explains why resources failed or moved, and links that to the lost nodes."""
+* `resources/` explains why resources failed or moved, and links that to the lost nodes.
+
+An event is a log line that matches a known message. Its kind, such as "ring", and its fields are defined
+with example lines in facts/logs/messages.txt and facts/logs/history/: search there for `kind: ring`."""

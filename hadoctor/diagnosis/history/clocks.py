@@ -1,4 +1,6 @@
-"""Puts the logs of all nodes on one clock, and gives each node one name."""
+"""Puts the logs of all nodes on one clock, and gives each node one name.
+
+The kinds of events, such as "ring", are defined in facts/logs/messages.txt and facts/logs/history/."""
 
 from __future__ import annotations
 
@@ -23,6 +25,7 @@ from hadoctor.facts.logs.events import Event, NodeLog
 ZONE_STEP = 900
 """All time zones differ by a multiple of this many seconds."""
 ZONE_MAX = 26 * 3600
+"""The largest difference between two time zones in seconds: from UTC-12 to UTC+14."""
 OFFSET_TOLERANCE = 1.5
 """The clock offset in seconds that is ignored, as it can come from rounding and from delays in logging."""
 SPLIT_SPREAD = 10.0
@@ -58,6 +61,7 @@ class _OffsetReading(NamedTuple):
     exact: bool = True
     """Whether the compared events are certainly the same event."""
     lines: tuple[Line, ...] = ()
+    """The lines of the two compared events."""
 
 
 def align_clocks(logs: Sequence[NodeLog]) -> AlignedLogs:
@@ -71,7 +75,7 @@ def align_clocks(logs: Sequence[NodeLog]) -> AlignedLogs:
     skews = []
     while waiting:
         # A node may share events only with one that is not the reference.
-        log = max(waiting, key=lambda other: len(shared[other.node].keys() & common.keys()))
+        log = max(waiting, key=lambda candidate: len(shared[candidate.node].keys() & common.keys()))
         waiting.remove(log)
         readings = _offset_readings(shared[log.node], common)
         clock = _NodeClock(log, readings, zoned=None not in (log.zone, reference.zone))
@@ -90,6 +94,8 @@ def _event_keys(event: Event) -> Iterator[_EventKey]:
     if event.kind == "ring":
         yield ("ring", values["ring"])
         if "left" in values and "joined" not in values:
+            # Each side of a split forms its own ring, so only the sequence number at the end of the ring ID
+            # can be the same.
             yield (_INEXACT, "split", values["ring"].replace(":", ".").rpartition(".")[2])
     elif event.kind == "ring-number":
         yield (_INEXACT, "number", values["number"])
@@ -105,16 +111,19 @@ def _event_keys(event: Event) -> Iterator[_EventKey]:
 
 def _shared_events(log: NodeLog) -> dict[_EventKey, NodeEvent]:
     """Returns the events that other nodes log too, by key. An event that this node logged at several
-    different times is left out."""
+    different times is left out, as it is unclear which of them another node's event corresponds to."""
     by_key: dict[_EventKey, list[Event]] = defaultdict(list)
     pauses = [event.time for event in log.events if event.kind == "paused"]
     for event in log.events:
         for key in _event_keys(event):
-            # A node that was paused learns of changes late, so its time stamps for them are useless.
+            # corosync logs a pause when it is over. A node that was paused learns of changes late, so its
+            # time stamps of the following minute are useless. Only a new ring counts, as its members form
+            # it together.
             paused = bisect_right(pauses, event.time + 1) > bisect_left(pauses, event.time - 60)
             if key[0] == "ring" or not paused:
                 by_key[key].append(event)
     return {
+        # Prefer a copy whose time has fractions of a second.
         key: NodeEvent(log.node, next((event for event in copies if event.time % 1), copies[0]))
         for key, copies in by_key.items()
         if copies[0].time and copies[-1].time - copies[0].time <= ROUNDING_ERROR
@@ -128,6 +137,7 @@ def _offset_readings(
     readings = []
     for key in local.keys() & common.keys():
         offset, exact = local[key].time - common[key].time, key[0] != _INEXACT
+        # An approximate match counts only if the offset is small, or close to that of a time zone.
         if (
             exact
             or abs(offset) < MAX_INEXACT_OFFSET
@@ -151,11 +161,13 @@ def _choose_reference(
     zones = Counter(log.zone for log in logs)
 
     def merit(log: NodeLog) -> tuple[int, ...]:
-        others = (_offset_readings(shared[log.node], events) for events in shared.values())
+        per_node = (_offset_readings(shared[log.node], events) for events in shared.values())
         offsets = [
-            _median(reading.offset for reading in readings) for readings in others if readings
+            _median(reading.offset for reading in readings) for readings in per_node if readings
         ]
         return (
+            # In order: the clocks that agree apart from their time zone, a known zone, the clocks that
+            # agree outright, the logs in the same zone, and few restarts and clock steps.
             sum(abs(offset - _zone_offset(offset)) <= OFFSET_TOLERANCE for offset in offsets),
             log.zone is not None,
             sum(abs(offset) <= OFFSET_TOLERANCE for offset in offsets),
@@ -179,9 +191,12 @@ class _NodeClock:
         known."""
         median = _median(reading.offset for reading in readings) if readings else 0.0
         self.zone = 0 if zoned else _zone_offset(median)
+        """The part of the offset that is put down to an unknown time zone. It is corrected, but not
+        reported as a skew."""
         self.jumps = [event for event in log.events if event.kind in _CLOCK_JUMP_KINDS]
         self.jump_times = [jump.time for jump in self.jumps]
         self.segments: list[list[_OffsetReading]] = [[] for _ in range(len(self.jumps) + 1)]
+        """The readings of each segment: its exact ones, or else one estimate."""
         for reading in readings:
             self.segments[bisect_right(self.jump_times, reading.time)].append(reading)
         for index, segment in enumerate(self.segments):
@@ -202,6 +217,7 @@ class _NodeClock:
         estimate = _OffsetReading(begin, self.zone)
         if exact:
             estimate = exact[
+                # The last reading before `begin`, or the very first one if there is none.
                 max(0, bisect_left(exact, begin, key=lambda reading: reading.time) - 1)
             ]
             source_index = bisect_right(self.jump_times, estimate.time)
@@ -216,6 +232,8 @@ class _NodeClock:
         return estimate
 
     def correct_time(self, time: float) -> float:
+        """Returns a time on the common clock, using the nearest reading in its segment. An offset within
+        OFFSET_TOLERANCE is ignored, apart from the time zone."""
         segment = self.segments[bisect_right(self.jump_times, time)]
         at = bisect_left(segment, time, key=lambda reading: reading.time)
         offset = min(
@@ -274,18 +292,20 @@ LOSS_NOTICE_DELAY = 30.0
 def with_cluster_names(logs: Sequence[NodeLog]) -> list[NodeLog]:
     """Returns the logs under the node names that the cluster uses, where those differ from the host
     names."""
-    used = {
+    cluster_names = {
         event.values.get(_NODE_NAME_FIELDS[event.kind], "")
         for log in logs
         for event in log.events
         if event.kind in _NODE_NAME_FIELDS
     }
-    stated, taken, result = stated_names(logs), {log.node for log in logs}, []
+    names_by_id, assigned, result = stated_names(logs), {log.node for log in logs}, []
     for log in logs:
-        same_host = [name for name in sorted(used) if _short_name(name) == _short_name(log.node)]
-        name = stated.get(_local_node_id(log)) or next(iter(same_host), "")
-        if log.node not in used and name in used and name not in taken:
-            taken.add(name)
+        same_host = [
+            name for name in sorted(cluster_names) if _short_name(name) == _short_name(log.node)
+        ]
+        name = names_by_id.get(_local_node_id(log)) or next(iter(same_host), "")
+        if log.node not in cluster_names and name in cluster_names and name not in assigned:
+            assigned.add(name)
             result.append(log._replace(node=name))
         else:
             result.append(log)
@@ -299,6 +319,8 @@ def node_names_by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
     names = {number: known.get(_short_name(name), name) for number, name in stated.items()}
     names |= {number: log.node for log in logs if (number := _local_node_id(log))}
     losses = merge_events(logs, _LOST_NODE_FIELDS)
+    # corosync logs the ID of a node that left, and the resource manager logs its name soon afterwards. If
+    # exactly one ID and one name are still unknown, they belong together.
     for ring in merge_events(logs, {"ring"}):
         numbers = set(ring.get("left").split()) - names.keys()
         after = events_between(losses, ring.time - 1, ring.time + LOSS_NOTICE_DELAY)
@@ -333,21 +355,21 @@ def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:
 
 
 def _local_node_id(log: NodeLog) -> str:
-    """Returns the node's own ID: the one that is in all its rings, and that it never logs as a peer.
-    Returns an empty string if that is ambiguous."""
-    rings: Counter[str] = Counter()
-    others: set[str] = set()
-    count = 0
+    """Returns the node's own ID: the one that is in all its rings or, if several are, the one that it never
+    logs as a peer. Returns an empty string if that is ambiguous."""
+    rings_by_id: Counter[str] = Counter()
+    peer_ids: set[str] = set()
+    ring_count = 0
     for event in log.events:
         if event.kind == "ring-members":
-            rings.update(set(event.values["ids"].split()))
-            count += 1
+            rings_by_id.update(set(event.values["ids"].split()))
+            ring_count += 1
         elif event.kind in ("link", "link-up", "left"):
-            others.update(event.values.get("id", "").split())
-    candidates = [number for number, times in rings.items() if times == count]
+            peer_ids.update(event.values.get("id", "").split())
+    candidates = [number for number, times in rings_by_id.items() if times == ring_count]
     candidates = (
         candidates
         if len(candidates) == 1
-        else [number for number in candidates if number not in others]
+        else [number for number in candidates if number not in peer_ids]
     )
     return candidates[0] if len(candidates) == 1 else ""

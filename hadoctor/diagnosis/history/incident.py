@@ -1,6 +1,7 @@
 """The data types for incidents, and the merged log events from which they are built.
 
-All times are seconds since the epoch, on one common clock."""
+All times are seconds since the epoch, on one common clock. The kinds of events and their fields are defined
+in facts/logs/messages.txt and facts/logs/history/."""
 
 from __future__ import annotations
 
@@ -41,7 +42,7 @@ class Line(NamedTuple):
     origin: str
     """The log file, or the command that printed the line."""
     number: int
-    """0 if the log has no line numbers."""
+    """The line number; 0 if the log has none."""
     text: str
     """The text of the line, without passwords."""
 
@@ -53,6 +54,7 @@ class Step(NamedTuple):
     node: str
     """The node on which the step happened."""
     kind: str
+    """The kind of the quoted event, or a word for a derived step, such as "command" or "planned"."""
     text: str
     """A phrase that follows the name of the node: "decided to fence node3"."""
     lines: tuple[Line, ...]
@@ -68,7 +70,7 @@ class Outage(NamedTuple):
     latest: float
     """The outage began between `earliest` and `latest`."""
     end: float | None
-    """None if the logs show no start afterwards."""
+    """When the resource was started again; None if the logs show no start afterwards."""
     before: str = ""
     after: str = ""
     """`before` and `after` are the nodes on which the resource ran before and after the outage."""
@@ -92,6 +94,7 @@ class Incident(NamedTuple):
     """The nodes whose missing logs would answer those questions."""
     advice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()
+    """The nodes that were fenced."""
     resources: tuple[str, ...] = ()
     """The resources that failed, stopped or moved, with their groups and clones. The one that began the
     incident comes first."""
@@ -104,6 +107,7 @@ class Skew(NamedTuple):
     seconds: float
     """How far the node's clock was ahead of the clock that the report uses."""
     lines: tuple[Line, ...] = ()
+    """The lines in which two nodes logged the same event, and from which the offset was measured."""
 
 
 class History(NamedTuple):
@@ -176,26 +180,29 @@ def events_between(entries: Sequence[NodeEvent], first: float, last: float) -> S
 def _deduplicate(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
     """Returns the events of these kinds, with copies of one message from different logs merged."""
     kept: list[Event] = []
+    # For each kind: the position in `kept` of each recent event, with the logs in which it was seen. A
+    # second such line in the same log is a new event, not a copy.
     recent: dict[str, deque[tuple[int, set[str]]]] = defaultdict(
         lambda: deque(maxlen=_DUPLICATE_LOOKBACK)
     )
     for event in (event for event in events if event.kind in kinds):
-        others, origin = recent[event.kind], event.origin
-        while others and kept[others[0][0]].time < event.time - ROUNDING_ERROR:
-            others.popleft()
-        for index, origins in others:
+        candidates, origin = recent[event.kind], event.origin
+        while candidates and kept[candidates[0][0]].time < event.time - ROUNDING_ERROR:
+            candidates.popleft()
+        for index, origins in candidates:
             if origin not in origins and _fields_agree(kept[index].values, event.values):
                 origins.add(origin)
                 kept[index] = _merge_copies(kept[index], event)
                 break
         else:
-            others.append((len(kept), {origin}))
+            candidates.append((len(kept), {origin}))
             kept.append(event)
     return kept
 
 
 def _fields_agree(first: Mapping[str, str], second: Mapping[str, str]) -> bool:
     """Returns whether the fields that both events have also have the same values."""
+    # The later mapping wins in a merge, so the order matters only if a shared field differs.
     return {**first, **second} == {**second, **first}
 
 
@@ -203,6 +210,7 @@ def _merge_copies(first: Event, second: Event) -> Event:
     """Returns one event for two copies of a message: the line with more details, at the more precise
     time."""
     best = second if len(second.values) > len(first.values) else first
+    # `% 1` is the fraction of a second, which a log with whole seconds lacks.
     time = first.time if first.time % 1 else second.time
     return best._replace(time=time, values={**first.values, **second.values})
 
@@ -210,6 +218,7 @@ def _merge_copies(first: Event, second: Event) -> Event:
 # The commands that people ran with sudo.
 
 _SHELLS = ("pcs", "crm")
+"""The configuration shells, whose subcommand tells whether they change anything."""
 _PACEMAKER_TOOLS = (
     "cibadmin booth attrd_updater crm_resource crm_attribute crm_standby crm_ticket crm_shadow"
 )

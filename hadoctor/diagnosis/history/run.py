@@ -52,6 +52,7 @@ def _find_incidents(logs: Sequence[NodeLog]) -> list[Incident]:
         ServiceTimeline(resource_operations, scheduler_plans, devices),
         evidence,
         Adviser(changes, evidence, shell),
+        # The group or clone of each resource, from the paths in the logged changes of the CIB.
         {
             difference.get("owner"): difference.get("parent")
             for difference in differences
@@ -84,19 +85,21 @@ class PeriodNotCoveredError(Exception):
 def history_of_period(logs: Logs, period: Period, current_time: float) -> History:
     """Returns the incidents that overlap `period`, each from its beginning.
 
-    Incidents whose evidence was partly skipped are left out. Raises OutsideError if the logs do not overlap
-    the period."""
+    Incidents whose evidence was partly skipped are left out. Raises PeriodNotCoveredError if the logs do
+    not overlap the period."""
     full_history = build_history(logs.nodes)
-    live = bool(period.length)
+    # A period that is given as a length counts back from now. Any other one is taken relative to the end of
+    # the logs.
+    ends_now = bool(period.length)
     since, until = period.limits(
         current_time,
         full_history.zone or 0,
-        current_time if live else full_history.last or current_time,
+        current_time if ends_now else full_history.last or current_time,
     )
     until = until or float("inf")
     first, last = (
         max(full_history.first, since),
-        min(current_time if live else full_history.last, until),
+        min(current_time if ends_now else full_history.last, until),
     )
     if first > last:
         raise PeriodNotCoveredError(full_history)
@@ -121,4 +124,5 @@ def _has_complete_logs(incident: Incident, logs: Logs) -> bool:
     quoted = {
         line.origin for step in incident.steps for line in step.lines if line.node == incident.node
     }
+    # A gap in one log does no harm if the incident quotes only other logs of that node.
     return not incomplete or (bool(quoted) and incomplete.isdisjoint(quoted))

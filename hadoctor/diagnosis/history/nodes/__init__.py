@@ -4,7 +4,11 @@
 * `absences` collects the events of each absence of a node, and follows the guests of Proxmox VE.
 * `fencing` reads how a node was fenced, and explains the losses that fencing caused.
 * `causes` explains the other losses: crashes, pauses, network failures and shutdowns.
-* `suspects` finds what happened just before a loss, and trouble that did not cost a node."""
+* `suspects` finds what happened just before a loss, and trouble that did not cost a node.
+
+The kinds of events, such as "sbd", are defined in facts/logs/messages.txt and facts/logs/history/. Those
+that begin with "ha-" come from the HA manager of Proxmox VE. "fenced-alive" is Pacemaker's message "We were
+allegedly just fenced", from a node that is still or again running."""
 
 from __future__ import annotations
 
@@ -86,6 +90,7 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     case = AbsenceCase(index, absence, record, node)
     cause = _find_cause(case)
     if opening := _opening_clause(case, cause):
+        # The opening names the node, so the cause is worded again with "it" for the node.
         case = case._replace(subject="it")
         cause = _find_cause(case)
     steps = [
@@ -95,6 +100,7 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
         *_return_steps(case),
     ]
     steps.sort(key=lambda step: (step.time, step.kind != "command"))
+    # If no step shows the cause, the first three serve as the evidence.
     if steps and not any(step.decisive for step in steps):
         steps = [
             step._replace(decisive=True) if step.lines else step for step in steps[:3]
@@ -103,6 +109,7 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     incident = Incident(
         cause.trigger,
         sentence + fencing.failure_clause(record) + _closing_clause(case, cause),
+        # `blamed` is None if the node at fault is unknown, and empty if it is the absent node.
         None if cause.blamed is None else cause.blamed or node,
         cause.start,
         max([absence.end, *(step.time for step in steps)]),
@@ -137,13 +144,16 @@ def _opening_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
             return f"{node} was fenced by its watchdog"
         probably = "" if absence.first("watchdog-reset") else "probably "
         return f"{node} was {probably}reset by its watchdog"
+    # The sentence for a reset by sbd or the watchdog already says how the node went down.
     if cause.trigger is Trigger.CRASHED and not absence.first("kernel-panic"):
         return ""
     return f"{node} was fenced" if _is_fenced(case, cause) else ""
 
 
 def _is_fenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
-    # Proxmox VE also takes the lock of a node that was shut down.
+    # A manual confirmation fences nothing. Proxmox VE logs "ha-fenced" when it takes over the HA lock of a
+    # node, which it also does after an orderly shutdown.
+    """Returns whether fencing took the node down, or was reported to have done so."""
     if case.fencing.detail("fence-confirmed") or (
         cause.trigger is Trigger.SHUT_DOWN and case.absence.first("ha-fenced")
     ):
@@ -155,7 +165,8 @@ def _down_by(case: AbsenceCase, cause: AbsenceCause) -> float:
     """Returns the time by which the node was certainly down."""
     reset = case.absence.first("watchdog-reset", "sbd")
     times = [event.time for event in (case.fencing.success, _find_boot(case)) if event]
-    # The hardware watchdog has a timeout of its own.
+    # sbd resets the node at once. Proxmox VE only stops updating the hardware watchdog, which is assumed to
+    # expire 10 seconds later.
     times += [reset.time + (0 if reset.get("sbd") else 10)] if reset else []
     return max(cause.start, cause.down_at or min(times, default=case.noticed_at))
 
@@ -167,6 +178,7 @@ def _find_boot(case: AbsenceCase) -> NodeEvent | None:
 
 
 def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
+    """Returns the loss for an absence, with the period in which the node's services stopped answering."""
     case, cause = explained.case, explained.cause
     absence, decision = case.absence, case.fencing.decision
     earliest, latest = max(cause.start, case.onset), _down_by(case, cause)
@@ -174,7 +186,8 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
         earliest = latest = absence.marks[0].time
     elif cause.trigger in (Trigger.WENT_SILENT, Trigger.DAEMON_DIED, Trigger.FAILURE):
         earliest = cause.start
-    own_view = case.split and case.split.view(case.node)
+    # A node that logged the split itself was still running, in a partition of its own.
+    lost_node_view = case.split and case.split.view(case.node)
     return NodeLoss(
         incident,
         case.node,
@@ -183,7 +196,7 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
         absence.rejoin.time if absence.rejoin else None,
         case.fencing.ordered_at or (cause.start if cause.reason else None),
         decision.get("cause") if decision else cause.reason,
-        (case.node,) if own_view else (),
+        (case.node,) if lost_node_view else (),
     )
 
 
@@ -191,6 +204,7 @@ def _loss_steps(case: AbsenceCase, cause: AbsenceCause) -> Iterator[Step]:
     """Yields the steps that show how the node was lost: the token timeout, the new ring, and any reset."""
     node, split = case.node, case.split
     ordered_at = case.fencing.ordered_at
+    # If the fencing came first, the token timeout and the new ring are only its effects, and are left out.
     is_effect = cause.trigger is Trigger.FAILURE or (
         split and ordered_at and ordered_at < split.time - ROUNDING_ERROR
     )
@@ -202,6 +216,8 @@ def _loss_steps(case: AbsenceCase, cause: AbsenceCause) -> Iterator[Step]:
             )
             yield token.step(f"the token timed out{after}")
         view = next((view for view in split.views if node in view.lost), None)
+        # Show the loss as a peer logged it, unless that peer lost quorum and the lost node logged the split
+        # too.
         if view and not (view.quorum_loss and split.view(node)):
             verb = "saw {} leave" if cause.trigger is Trigger.SHUT_DOWN else "lost contact with {}"
             text = verb.format(node) + (", and lost quorum" if view.quorum_loss else "")
@@ -220,6 +236,8 @@ def _return_steps(case: AbsenceCase) -> Iterator[Step]:
     """Yields the steps that show how the node restarted and rejoined."""
     absence, node, success = case.absence, case.node, case.fencing.announcement
     if success and case.split and case.fencing.ordered_at:
+        # Look for a rejoin between the order to fence and the announcement of its result. If the node
+        # restarted, only a rejoin before that restart counts.
         is_alive = absence.first("fenced-alive") or not case.restart
         until = success.time if is_alive else min(case.log_end, success.time)
         early = case.events.find(
@@ -250,6 +268,8 @@ def _count_losses(case: AbsenceCase) -> int:
     """Returns how often the node was lost, not counting the losses that its fencing caused."""
     if ordered_at := case.fencing.ordered_at:
         return sum(split.time <= ordered_at + ROUNDING_ERROR for split in case.absence.splits)
+    # A restart without an orderly stop is probably a fencing that was not logged, and accounts for one of
+    # the splits.
     return len(case.absence.splits) - bool(case.absence.first(*START_KINDS))
 
 
@@ -263,6 +283,7 @@ def _closing_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
     is_alive = cause.trigger in (Trigger.CUT_OFF, Trigger.STOOD_STILL)
     if is_alive and case.subject == case.node and case.absence.first(*START_KINDS):
         return f"{text}; {case.node} was then reset, probably by fencing"
+    # Mention quorum if all the peers that logged the split lost it together with this node.
     views = case.split.views if case.split else ()
     inquorate = sorted(view.node for view in views if view.quorum_loss and case.node in view.lost)
     if inquorate and len(inquorate) == len([view for view in views if view.node != case.node]):
@@ -284,6 +305,8 @@ def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     survivors = {
         view.node for view in split.views if case.node in view.lost and not view.quorum_loss
     }
+    # A survivor that plans or starts resources has gone on without the node. If the node never rejoins, the
+    # first minute is searched.
     until = case.absence.rejoin.time if case.absence.rejoin else split.time + 60
     acted = case.events.find("calculated", "started", since=split.time, until=until)
     return any(event.node in survivors for event in acted) and not case.absence.first(
@@ -292,6 +315,7 @@ def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
 
 
 def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[str]:
+    """Yields advice if the fencing did not keep the node down, or if the node was not fenced at all."""
     if case.absence.first("fenced-alive"):
         yield f"start the cluster on {case.node} again, if that has not been done"
         if case.absence.first(*START_KINDS) or case.restart:
@@ -322,6 +346,7 @@ def merge_common_causes(
     """Yields each absence with its final incident, which absences with a common cause share."""
     groups: list[list[ExplainedAbsence]] = []
     for item in explained:
+        # Only the last three groups are tried, the newest first.
         group = next((recent for recent in groups[:-4:-1] if _has_same_cause(recent, item)), None)
         if group:
             group.append(item)
@@ -352,6 +377,7 @@ def _has_same_cause(group: Sequence[ExplainedAbsence], candidate: ExplainedAbsen
     return (
         candidate.cause.trigger is Trigger.WENT_SILENT
         and not (case.split or first.case.split)
+        # Each node was down from its last line to its restart, and these periods overlap.
         and max(first.cause.start, candidate.cause.start) <= min(first.case.log_end, case.log_end)
     )
 
@@ -433,6 +459,7 @@ def _describe_consequence(group: Sequence[ExplainedAbsence], fenced: Sequence[st
         return f"{text}; the watchdog reset {listed(reset)}"
     if fenced:
         return f"{text}; {listed(fenced)} {'was' if len(fenced) == 1 else 'were'} fenced"
+    # Every node that logged the split was itself lost by another one, and not all of them lost quorum.
     if not text and split and {view.node for view in split.views} <= split.lost:
         if all(item.case.absence.first(*START_KINDS) for item in group):
             return "; all of them were then reset, so they probably fenced each other"
@@ -456,16 +483,18 @@ def _with_fence_race(explained: ExplainedAbsence) -> Incident:
     attempts = [attempt for attempt in attempts if attempt.get("target") in view.lost]
     if not attempts or not (incident.fenced or case.restart):
         return incident
-    node, other = case.node, attempts[0].get("target")
+    node, opponent = case.node, attempts[0].get("target")
     delay = next((attempt for attempt in attempts if attempt.kind == "fence-delayed"), None)
-    text = f"tried to fence {other}" + (f", with a delay of {format_delay(delay)}" if delay else "")
+    text = f"tried to fence {opponent}" + (
+        f", with a delay of {format_delay(delay)}" if delay else ""
+    )
     steps = sorted((*incident.steps, (delay or attempts[0]).step(text)), key=lambda step: step.time)
     cause = (
-        f"{node} was fenced because it lost the fence race against {other}: "
+        f"{node} was fenced because it lost the fence race against {opponent}: "
         "the nodes lost each other on the network while both were running"
         if incident.fenced
-        else f"{node} lost contact with {other} and probably lost the fence race: "
-        f"it was reset while it tried to fence {other}"
+        else f"{node} lost contact with {opponent} and probably lost the fence race: "
+        f"it was reset while it tried to fence {opponent}"
     )
     if suspect := explained.cause.suspect:
         cause += f"; it probably began when {suspect.text}"

@@ -1,7 +1,8 @@
 """Finds the absences of nodes, and what happened to their Proxmox VE guests.
 
 An absence lasts from the first sign of trouble with a node until it is a member again. The signs are called
-marks."""
+marks. The kinds of events, such as "sbd", are defined with example lines in facts/logs/messages.txt and
+facts/logs/history/. Those that begin with "ha-" come from the HA manager of Proxmox VE."""
 
 from __future__ import annotations
 
@@ -37,14 +38,21 @@ STOP_KINDS = (
     "peer-stopping",
     "corosync-ending",
 )
+"""The kinds of events that announce an orderly stop of the host or its cluster software."""
 DEATH_KINDS = ("out-of-memory", "killed", "corosync-expelled", "daemon-died", "corosync-lost")
 """The kinds of events that show the death of a daemon, the most informative first."""
 RESET_KINDS = ("kernel-panic", "watchdog-reset", "sbd")
+"""The kinds of events that show a reset of the host. "sbd" means that sbd read a fencing request from its
+disk."""
 FENCE_DECISIONS = ("decided", "fence-scheduled", "ha-fencing")
+"""The kinds of events in which Pacemaker's scheduler or the HA manager decides to fence a node."""
 FENCE_SUCCESSES = ("fenced", "fence-announced", "ha-fenced")
 FENCE_ATTEMPTS = (*FENCE_DECISIONS, "fence-requested", "fence-device-result", "not fenced")
+"""The kinds of events for a fencing that has not yet been announced as successful. "not fenced" is the
+announcement of a failure."""
 START_KINDS = ("boot", "corosync", "pacemakerd")
-"""The kinds of events that show a start. A start is a mark only if no orderly stop came before it."""
+"""The kinds of events that show a start of the host, corosync or Pacemaker. A start is a mark only if no
+orderly stop came before it."""
 RESTART_GRACE = 15.0
 """Seconds after a restart in which the other nodes may still notice the loss."""
 RESPAWN_WINDOW = 10.0
@@ -75,6 +83,7 @@ class AbsenceMark(NamedTuple):
     until: float
     """Marks before this time belong to the same absence, even if the node has rejoined in between."""
     split: Split | None = None
+    """The change of the membership, if the mark is that the other nodes lost this one."""
 
     @property
     def time(self) -> float:
@@ -82,6 +91,8 @@ class AbsenceMark(NamedTuple):
 
     @property
     def kind(self) -> str:
+        """Returns the kind of the event, or "split" for a change of the membership. A kill of pacemakerd
+        counts as "daemon-died", the kind for a daemon whose death the node survives as a member."""
         if (self.event.kind, self.event.get("daemon")) == ("killed", "pacemaker"):
             # The other daemons go on without pacemakerd, and the node stays a member.
             return "daemon-died"
@@ -122,17 +133,17 @@ def find_absences(index: EventIndex) -> list[Absence]:
         [*_logged_marks(index), *_restart_marks(index)], key=lambda pair: pair[1].time
     ):
         marks[node].append(mark)
-    lost: list[tuple[str, AbsenceMark]] = []
-    ignored: set[int] = set()
+    split_marks: list[tuple[str, AbsenceMark]] = []
+    ignored_event_ids: set[int] = set()
     for split in find_splits(index):
         expected = {
             node
             for node in split.lost
             if _is_loss_expected(index, node, marks[node], rejoins.get(node, ()), split)
         }
-        gone = dropped_nodes(index, split, expected)
-        for node in sorted(gone):
-            lost.append((node, AbsenceMark(split.views[0].event, split.time, split)))
+        dropped = dropped_nodes(index, split, expected)
+        for node in sorted(dropped):
+            split_marks.append((node, AbsenceMark(split.views[0].event, split.time, split)))
             rejoined = events_between(
                 rejoins.get(node, ()), split.time, split.time + FENCING_WINDOW
             )
@@ -141,19 +152,19 @@ def find_absences(index: EventIndex) -> list[Absence]:
             )
             # Ignore the attempts of a node that dropped out to fence the others: it does not act for the
             # cluster.
-            ignored |= {
+            ignored_event_ids |= {
                 id(attempt)
                 for attempt in index.find(
                     *FENCE_ATTEMPTS, since=split.time - ROUNDING_ERROR, until=until
                 )
                 if (attempt.get("asker") or attempt.node) == node
-                and attempt.get("target") not in gone
+                and attempt.get("target") not in dropped
             }
-    for node, mark in lost:
+    for node, mark in split_marks:
         marks[node].append(mark)
     absences: list[Absence] = []
     for node, all_marks in marks.items():
-        valid = [mark for mark in all_marks if id(mark.event) not in ignored]
+        valid = [mark for mark in all_marks if id(mark.event) not in ignored_event_ids]
         # With time stamps in whole seconds, a request and its result can have the same time.
         valid.sort(
             key=lambda mark: (mark.time, mark.kind in ("fence-device-result", *FENCE_SUCCESSES))
@@ -168,20 +179,25 @@ def _logged_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
     for event in index.find(
         "fenced-alive", *DEATH_KINDS, *STOP_KINDS, *RESET_KINDS, "ha-node-unknown"
     ):
+        # "fenced-alive" means that a running node heard of its own fencing. After that, and after losing
+        # corosync, Pacemaker exits, so the marks of the next seconds belong to the same absence.
         grace = RESTART_GRACE if event.kind in ("fenced-alive", "corosync-lost") else 0
         yield event.get("peer") or event.node, AbsenceMark(event, event.time + grace)
-    results: dict[str, float] = {}
+    # The events are read backwards, so this holds the time of the next result for each node.
+    next_result_at: dict[str, float] = {}
     for event in reversed(index.find(*FENCE_ATTEMPTS, *FENCE_SUCCESSES)):
         target = event.get("target")
         if event.kind in (*FENCE_SUCCESSES, "not fenced"):
-            results[target] = event.time
-        # A fencing that has been ordered goes ahead even if the node returns.
-        result = results.get(target, INF)
+            next_result_at[target] = event.time
+        # A fencing that has been ordered goes ahead even if the node returns, so its mark lasts until the
+        # result.
+        result_at = next_result_at.get(target, INF)
         yield (
             target,
             AbsenceMark(
                 event,
-                (result if result - event.time < FENCING_WINDOW else event.time) + ROUNDING_ERROR,
+                (result_at if result_at - event.time < FENCING_WINDOW else event.time)
+                + ROUNDING_ERROR,
             ),
         )
 
@@ -192,12 +208,14 @@ def _restart_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
 
     Each log of a node is read separately, because they may not go back equally far."""
     for start, running_kinds, end_kinds in _DAEMON_LIFECYCLES:
+        # By node and log: True if the daemon was seen running, False once it has announced its end.
         running: dict[tuple[str, str], bool] = {}
         for node, log in index.logs.items():
             # A log that is only a selection of lines may lack the stop, so it is skipped.
             for event in log.events if log.covered else ():
                 key = (node, event.origin)
-                # The journal also starts when only journald is restarted.
+                # "boot" also matches the start of journald, which can be restarted alone. So only the
+                # kernel's line counts as a boot.
                 if event.kind == start or (event.kind == "boot" and event.program == "kernel"):
                     if running.pop(key, False) and not _adopted_running_daemons(
                         index, node, event.time
@@ -210,7 +228,11 @@ def _restart_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
 
 
 def _adopted_running_daemons(index: EventIndex, node: str, start: float) -> bool:
-    """Returns whether a new pacemakerd found the other daemons running."""
+    """Returns whether the pacemakerd that started at `start` found the other daemons still running, so that
+    the node never left the cluster.
+
+    It then logs "Tracking existing ... process". That line shows that only the previous pacemakerd had
+    died, so facts/logs/history/membership.txt files it as "daemon-died" with the daemon "pacemakerd"."""
     deaths = index.find("daemon-died", on=node, since=start, until=start + ROUNDING_ERROR)
     return any(death.get("daemon") == "pacemakerd" for death in deaths)
 
@@ -223,12 +245,16 @@ def _is_loss_expected(
     split: Split,
 ) -> bool:
     """Returns whether the node was being stopped or fenced, or had died, before it was lost."""
+    # Take the marks from before the split. The millisecond leaves out those with the split's own time
+    # stamp.
     begin, end = (
         bisect_left(marks, time, key=lambda mark: mark.time)
         for time in (split.time - FENCING_WINDOW, split.time - 0.001)
     )
     for mark in marks[begin:end]:
         if mark.kind in (*FENCE_ATTEMPTS, *FENCE_SUCCESSES):
+            # Fencing explains the loss only if it began by the time the token stopped. Later fencing is a
+            # reaction to the loss.
             is_relevant = (
                 mark.time < split.onset + SAME_CHANGE_WINDOW
                 and mark.time < split.time - ROUNDING_ERROR
@@ -238,6 +264,8 @@ def _is_loss_expected(
                 mark.kind in (*STOP_KINDS, *DEATH_KINDS, *RESET_KINDS)
                 and mark.kind != "daemon-died"
             )
+        # A mark is over if the node rejoined or restarted after it. A join in the last 2 seconds does not
+        # count, as it may belong to the same change of the membership.
         is_over = events_between(rejoins, mark.time, split.time - 2) or _has_started(
             index, node, mark.time, split.time
         )
@@ -252,6 +280,8 @@ def _group_marks(
     """Yields the absences of one node, by grouping its marks. Both `marks` and `rejoins` are in order of
     time."""
     groups: list[list[AbsenceMark]] = []
+    # The kinds of marks in the last group, and the time until which further marks join that group without
+    # `_continues_absence` being asked.
     kinds: set[str] = set()
     until = -INF
     for mark in marks:
@@ -270,17 +300,21 @@ def _group_marks(
         groups[-1].append(mark)
         kinds.add(mark.kind)
         until = max(until, mark.until)
-    limits = [group[0].time for group in groups[1:]]
-    for group, limit in zip(groups, [*limits, INF], strict=False):
-        gone = [
+    next_starts = [group[0].time for group in groups[1:]]
+    for group, next_absence_at in zip(groups, [*next_starts, INF], strict=False):
+        departures = [
             mark.time
             for mark in group
             if mark.kind in ("split", *STOP_KINDS, *DEATH_KINDS, *RESET_KINDS)
         ]
         restart = next((mark.time for mark in group if mark.kind in START_KINDS), -INF)
-        since = max(restart, gone[-1] if gone else group[0].time)
+        # Only a join after the last departure, and after the restart, ends the absence.
+        since = max(restart, departures[-1] if departures else group[0].time)
         yield Absence(
-            node, tuple(group), next(iter(events_between(rejoins, since, limit)), None), limit
+            node,
+            tuple(group),
+            next(iter(events_between(rejoins, since, next_absence_at)), None),
+            next_absence_at,
         )
 
 
@@ -292,6 +326,8 @@ def _is_new_loss(
     last, split = group[-1], mark.split
     if not split or last.kind not in START_KINDS:
         return False
+    # Without a message about the token, the onset is only an estimate. A rejoin shortly before the split is
+    # then enough.
     return bool(
         events_between(
             rejoins, last.time, split.onset if split.token else split.time - SAME_CHANGE_WINDOW
@@ -306,7 +342,8 @@ def _dies_after_restart(
     cannot explain that death."""
     if mark.kind not in DEATH_KINDS:
         return False
-    # Pacemaker may be the first to notice.
+    # `mark` may be Pacemaker's message that it lost corosync, which can come just before systemd or the
+    # kernel logs the kill.
     kills = index.find(
         "killed", "out-of-memory", on=node, since=mark.time, until=mark.time + ROUNDING_ERROR
     )
@@ -332,13 +369,18 @@ def _continues_absence(
     if gap <= ROUNDING_ERROR:
         return True
     if kinds <= {"daemon-died", *FENCE_ATTEMPTS} and "not fenced" not in kinds:
-        # Nothing says that the node has left, so nothing will say that it is back.
+        # Nothing says that the node has left, so no rejoin will end the absence, and only the gap can
+        # decide. It may be a minute for another death of the same daemon, RESPAWN_WINDOW for anything else
+        # after a death alone, and otherwise five minutes for a restart or one minute for other marks.
         if kinds == {"daemon-died"} and mark.kind not in START_KINDS:
             same_daemon = mark.event.get("daemon") == last.event.get("daemon")
             return gap < (FLAPPING_WINDOW / 2 if same_daemon else RESPAWN_WINDOW)
         return gap < (FENCING_WINDOW if mark.kind in START_KINDS else FLAPPING_WINDOW) / 2
+    # A node may hear of its own fencing only after it has rejoined.
     if mark.kind == "fenced-alive":
         return gap < FENCING_WINDOW
+    # The node has not rejoined. Further tries to fence it belong to the absence, however late. So does any
+    # other mark, unless the node has restarted, or the mark repeats an earlier kind much later.
     if not events_between(rejoins, last.time, mark.time - ROUNDING_ERROR):
         is_retry = mark.kind in (*FENCE_ATTEMPTS, *FENCE_SUCCESSES) and not kinds & set(
             FENCE_SUCCESSES
@@ -347,6 +389,8 @@ def _continues_absence(
             return True
         is_new = gap > FENCING_WINDOW and mark.kind in kinds
         return not is_new and not _has_started(index, node, last.time, mark.time)
+    # The node has rejoined, but may be flapping: it was lost, and is soon lost again, reset or fenced,
+    # without an orderly stop, a restart or a fencing in between.
     return (
         gap < FLAPPING_WINDOW
         and "split" in kinds
@@ -420,6 +464,7 @@ def guest_migrations(index: EventIndex) -> Iterator[Incident]:
         tasks = index.find(
             "pve-task", since=move.time - MIGRATION_REQUEST_WINDOW, until=move.time + 1
         )
+        # A guest is named like "vm:103", but the task has only the number.
         number = guest.partition(":")[2]
         task = next(
             (

@@ -1,7 +1,9 @@
 """Explains why a node was absent.
 
 Each `explain_` function tests for one cause, and returns None if the logs do not show it. The surviving
-nodes log much the same for all causes, so the log of the lost node decides."""
+nodes log much the same for all causes, so the log of the lost node decides.
+
+The kinds of events, such as "token", are defined in facts/logs/messages.txt and facts/logs/history/."""
 
 from __future__ import annotations
 
@@ -66,6 +68,7 @@ def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
         )
         text = f"corosync {case.where} stood still for {length}"
         step = paused.step(f"corosync froze (logged {length} later)", decisive=True)
+        # For a pause of less than 30 seconds, suggest a token timeout that is 20 % longer, in milliseconds.
         if stated_seconds(paused) < 30:
             token = ceil(stated_seconds(paused) * 1.2) * 1000
             advice.append(f"'token: {token}' would ride this out, but slows every failover")
@@ -89,12 +92,16 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         return None
     view, until = split.view(node), min(case.log_end, case.noticed_at)
     signs = index.find("link", "token", "token-late", on=node, since=split.onset, until=until)
-    # It may have been reset before it formed a ring of its own.
+    # A view is the node's own message about the split. The node may have been reset before it logged one,
+    # so trouble with a link or the token is enough.
     if not view and not signs:
         return None
     observers = {view.node for view in split.views if node in view.lost}
     lost = view.lost if view else observers
+    # Prefer the names of the observers if all of them are known, as the node's own log may have only their
+    # IDs.
     peers = sorted(observers if len(observers) == len(lost) else lost)
+    # Only two nodes lost each other, and this one kept quorum, so each may try to fence the other.
     is_fence_race = (
         view and not view.quorum_loss and len(view.lost) == 1 and not split.lost - {node, *peers}
     )
@@ -156,6 +163,8 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
     cause = AbsenceCause(
         Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), wanted
     )
+    # With only this node's log, its peers may just as well have failed. A suspect on this node, or its
+    # reset, would show that the fault was here.
     is_undecided = without_logs == peers and not (
         suspect or case.restart or case.absence.first("watchdog-reset")
     )
@@ -168,6 +177,8 @@ def _qdevice_steps(case: AbsenceCase, quorum_loss: NodeEvent) -> list[Step]:
     """Returns a step on the quorum device's part in a loss of quorum, or an empty list if it had none."""
     if lost := find_qdevice_loss(case.events, quorum_loss):
         return [lost.step("could not reach the quorum device", decisive=True)]
+    # If corosync waited for the quorum device or lost it around that time, from a minute before the onset,
+    # the cluster has one, and its vote did not go to this node.
     kinds, time = ("qdevice-lost", "qdevice-asked"), quorum_loss.time
     events = case.events.find(
         *kinds, on=case.node, since=case.onset - 60, until=time + SAME_CHANGE_WINDOW
@@ -179,6 +190,7 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a reset through sbd or the watchdog that no loss of membership preceded."""
     node, index = case.node, case.events
     since = min(case.onset, case.log_end) - suspects.OVERLOAD_WINDOW
+    # The poison pill is the fencing request that another node wrote to this node's slot on the SBD disk.
     if poison_pill := case.absence.first("sbd"):
         text = f"{poison_pill.get('by')} wrote a request to its SBD disk"
         wanted = (
@@ -230,9 +242,12 @@ def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
     if not split or not case.restart:
         return None
     origins = case.events.origins(case.node, "corosync", "ring", "pacemakerd")
+    # Use the logs that corosync or Pacemaker write to, preferably those that also show the boots.
     last = last_line_time(case, origins & case.events.origins(case.node, "boot") or origins)
-    with_corosync = split.token and case.events.origins(case.node, "corosync", "ring")
-    loss_due_at = split.token.time if split.token and with_corosync else split.time
+    has_corosync_log = split.token and case.events.origins(case.node, "corosync", "ring")
+    # A working corosync would have logged the loss when its peers did: at the token timeout or, if only
+    # Pacemaker's log is available, at the new ring. Any later line shows that the node was still running.
+    loss_due_at = split.token.time if split.token and has_corosync_log else split.time
     if last is None or last < loss_due_at + ROUNDING_ERROR:
         return None
     text = f"corosync {case.where} probably stood still: the node was running, but did not respond"
@@ -254,7 +269,7 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
         case.onset - suspects.COMMAND_WINDOW,
         min(case.onset + ROUNDING_ERROR, case.log_end),
     )
-    # Trouble before the last new ring had been resolved by then.
+    # Trouble before the last new ring had been resolved by then, so the search begins just after that ring.
     rings = case.events.find("ring", on=case.node, since=since, until=min(until, case.onset))
     since = max([since, *(ring.time + 0.001 for ring in rings)])
     for kinds, trigger, description in (
@@ -274,24 +289,30 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
 def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence as a sudden stop: the node's log ends without any reason."""
     node, last, restart = case.node, last_line_time(case), case.restart
+    # The log must show a restart, or reach up to a loss that the peers logged. It must not be incomplete,
+    # or simply go on after the loss.
     if not restart and not (last and case.split and case.events.covers(node, case.onset)):
         return None
     if case.missing_logs or (not restart and last and last > case.noticed_at):
         return None
+    # A message about the token dates the stop. Without one, the node's last line does, unless the peers
+    # noticed the loss before it or more than a minute later.
     onset_known = case.split and case.split.token
     start = case.onset if onset_known or last is None else last
     if case.split and not onset_known and last is not None:
         start = last if case.split.time - 60 < last < case.split.time else case.onset
     signs = suspects.overload_steps(case.events, node, start, case.log_end)
     text = f"{case.subject} stopped responding, and its log ends without a reason"
-    causes = "a power loss, a kernel panic, a frozen machine or corosync, and a reset from outside"
+    possibilities = (
+        "a power loss, a kernel panic, a frozen machine or corosync, and a reset from outside"
+    )
     if last is None:
         text = f"{case.subject} stopped responding, and its log shows no reason"
     if not case.split and case.subject == node:
         text = f"{case.subject} started again, but its log shows no shutdown and no reason"
     if restart and restart.kind != "boot":
-        causes = f"without a boot in the logs, a killed daemon, {causes}"
-    unknown = [f"why it stopped: {causes} look alike"]
+        possibilities = f"without a boot in the logs, a killed daemon, {possibilities}"
+    unknown = [f"why it stopped: {possibilities} look alike"]
     if not case.split:
         unknown.append("when it stopped; the time shown is that of its last line")
     else:
@@ -299,15 +320,25 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     if last is None:
         unknown.append(f"what {node} logged before: its log begins after the loss")
     advice = (f"look at the hardware log or the hypervisor of {node}, and set up kdump",)
-    others = [] if case.split else sorted(case.events.peers(node) - case.events.logs.keys())
+    peers_without_logs = (
+        [] if case.split else sorted(case.events.peers(node) - case.events.logs.keys())
+    )
     step = Step(start, node, "silence", "stopped responding; its log shows no reason", ())
     if restart:
         step = step._replace(lines=(restart.line,), decisive=True)
-    # If the end of its log was lost, it may have been running until it was fenced.
-    down = None if case.split else min(case.noticed_at, case.log_end)
+    # If the peers logged the loss, the end of this node's log may just be missing, and it may have been
+    # running until it was fenced. So no time is given from which it was certainly down.
+    down_at = None if case.split else min(case.noticed_at, case.log_end)
     steps = (step, *signs)
     return AbsenceCause(
-        Trigger.WENT_SILENT, text, start, steps, tuple(unknown), advice, tuple(others), down
+        Trigger.WENT_SILENT,
+        text,
+        start,
+        steps,
+        tuple(unknown),
+        advice,
+        tuple(peers_without_logs),
+        down_at,
     )
 
 
@@ -318,7 +349,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         split and fencing.request and fencing.request.time >= split.time
     )
     if fencing.success and not follows_loss:
-        # The loss may be an effect of the fencing.
+        # Nothing shows that the loss came before the fencing, so it may be the effect of the fencing.
         requester = () if fencing.requester in ("", *case.events.logs) else (fencing.requester,)
         text, start = "a reason that these logs do not show", min(case.onset, case.absence.end)
         unknown: tuple[str, ...] = ("whether it failed first, or left because it was fenced",)
@@ -354,6 +385,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
 # Cluster software that was stopped, or that died.
 
 _CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
+"""The signals that mean a crash and not a kill, by number and by name."""
 
 
 def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
@@ -361,19 +393,26 @@ def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
     daemon."""
     first = next(iter(case.early_events(*STOP_KINDS, *DEATH_KINDS)), None)
     alive = case.absence.first("fenced-alive")
+    # A node that hears of its own fencing stops Pacemaker. That stop is an effect, not the cause.
     if first and alive and alive.time <= first.time + ROUNDING_ERROR:
         return None
-    # Pacemaker shuts down when corosync dies, and may be the first to say so.
-    sudden = [
+    # Pacemaker shuts down when corosync dies, and may log that before the death is logged. So a death at
+    # about the time of the first sign takes precedence over a stop.
+    first_deaths = [
         death
         for death in case.early_events(*DEATH_KINDS)
         if first and death.time <= first.time + ROUNDING_ERROR
     ]
     ending = next(iter(case.early_events("corosync-ending")), None)
-    if sudden and ending and {death.kind for death in sudden} <= {"corosync-lost", "daemon-died"}:
-        if ending.time <= sudden[0].time + ROUNDING_ERROR:
+    # If Pacemaker's daemons died only because corosync was stopped under them, the cause is that stop.
+    if (
+        first_deaths
+        and ending
+        and {death.kind for death in first_deaths} <= {"corosync-lost", "daemon-died"}
+    ):
+        if ending.time <= first_deaths[0].time + ROUNDING_ERROR:
             return _describe_stop(case, ending)
-    elif first and first.kind in STOP_KINDS and not sudden:
+    elif first and first.kind in STOP_KINDS and not first_deaths:
         return _describe_stop(case, first)
     if first:
         return _describe_death(case, _root_death(case.early_events(*DEATH_KINDS)), first)
@@ -401,16 +440,18 @@ def _root_death(deaths: Sequence[NodeEvent]) -> NodeEvent:
 def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     """Describes an orderly stop, and who or what requested it. `first` is its earliest sign."""
     node, index, absence = case.node, case.events, case.absence
-    host, restart = absence.first("host-stopping", "ha-shutdown"), case.restart
+    host_stop, restart = absence.first("host-stopping", "ha-shutdown"), case.restart
+    # A start within 30 seconds of the last sign of the stop makes it a restart.
     restarted_soon = restart and restart.time - absence.find(*STOP_KINDS)[-1].time < 30
     advice = f"put {node} on standby, or use maintenance mode, before restarts and upgrades"
     if case.early_events("corosync-lost") and first.kind == "corosync-ending":
         text = f"corosync {case.where} was stopped while Pacemaker was running"
         advice = "stop Pacemaker before corosync"
-    elif host or (restart and restart.kind == "boot" and not case.fencing.success):
-        powered_off = host and host.get("how") not in ("", "rebooting")
+    elif host_stop or (restart and restart.kind == "boot" and not case.fencing.success):
+        powered_off = host_stop and host_stop.get("how") not in ("", "rebooting")
         text = f"{case.subject} was {'rebooted' if restart and not powered_off else 'shut down'}"
     else:
+        # Pacemaker alone was stopped, unless the node also left corosync's ring.
         software = "Pacemaker"
         if absence.splits or absence.first("corosync-ending"):
             software = (
@@ -422,9 +463,11 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
         if case.subject == node and not case.early_events("corosync-lost")
         else ""
     )
-    beginning = host or absence.first("pacemaker-stopping") or first
+    beginning = host_stop or absence.first("pacemaker-stopping") or first
     software = {"corosync-ending": "corosync"}.get(beginning.kind, "Pacemaker")
-    steps = [beginning.step("began to shut down" if host else f"{software} began to stop", node)]
+    steps = [
+        beginning.step("began to shut down" if host_stop else f"{software} began to stop", node)
+    ]
     since, until = first.time - 2 * suspects.COMMAND_WINDOW, first.time + ROUNDING_ERROR
     unknown: tuple[str, ...] = ()
     if command := suspects.last_command(index, suspects.stop_command_matcher(node), since, until):
@@ -433,7 +476,7 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     elif key := index.first("power-key", on=node, since=since, until=until):
         text += ", after its power button was pressed"
         steps.append(key.step("the power button was pressed, or its hypervisor did the same"))
-    elif host and host.get("hypervisor"):
+    elif host_stop and host_stop.get("hypervisor"):
         text += ", at the request of its hypervisor"
     else:
         unknown = ("who or what requested it",)

@@ -1,7 +1,8 @@
 """Reads the fencing of a node from the logs: who requested it, why, and with what result.
 
 Also defines the input and the result of the functions that explain an absence, and has those functions for
-which fencing is the cause."""
+which fencing is the cause. The kinds of events and their fields are defined in facts/logs/messages.txt and
+facts/logs/history/fencing.txt."""
 
 from __future__ import annotations
 
@@ -28,7 +29,8 @@ from hadoctor.diagnosis.history.nodes.splits import (
 )
 
 CONTROLLER_CLIENTS = ("pacemaker-controld", "crmd", "")
-"""The clients of the fencer that act for the scheduler."""
+"""The clients of the fencer that act for the scheduler. The empty name is for messages that name no
+client."""
 
 
 class FencingRecord(NamedTuple):
@@ -40,11 +42,13 @@ class FencingRecord(NamedTuple):
     reason: NodeEvent | None
     """The line of `decision` as an event of kind `fence-reason`, if it gives a known reason."""
     request: NodeEvent | None
+    """The fencer's message that a client wants the node fenced."""
     announcement: NodeEvent | None
     """The announcement of the success, which may come much later than `device_success`."""
     device_success: NodeEvent | None
     """The fence device's own report of its success."""
     failures: tuple[NodeEvent, ...]
+    """The failed attempts of fence devices, and the announcements that the fencing failed."""
     details: tuple[NodeEvent, ...]
     """Further events, such as a delay, a manual confirmation or the agent's error message."""
 
@@ -106,6 +110,8 @@ def read_fencing(index: EventIndex, absence: Absence) -> FencingRecord:
         )
         if event.get("target") == node
     ]
+    # An agent's error message does not name its target. Take the last one that another node logged up to
+    # the first failure.
     for failure in failures[:1]:
         messages = index.find("fence-agent", since=since, until=failure.time + ROUNDING_ERROR)
         details += [
@@ -240,6 +246,7 @@ class AbsenceCause(NamedTuple):
     reason: str = ""
     """The scheduler's probable reason for the fencing, if the log of the DC is missing."""
     suspect: suspects.NetworkSuspect | None = None
+    """The action or event that probably caused a network failure."""
 
 
 class AbsenceCase(NamedTuple):
@@ -262,6 +269,7 @@ class AbsenceCase(NamedTuple):
 
     @property
     def split(self) -> Split | None:
+        """Returns the first change of the membership in which the node was lost, if one was logged."""
         return next(iter(self.absence.splits), None)
 
     @property
@@ -277,6 +285,7 @@ class AbsenceCase(NamedTuple):
         if self.split:
             return self.split.onset
         if first.kind in START_KINDS:
+            # The absence is known only from a restart, so it began with the last line before that.
             resumed = self.events.boot_start(self.node, first.time)
             return self.events.last_line_before(self.node, resumed, None) or first.time
         return first.time
@@ -300,19 +309,23 @@ class AbsenceCase(NamedTuple):
     @property
     def is_self_fenced(self) -> bool:
         """Returns whether the node reset itself after it had lost the others."""
+        # A request on the SBD disk is fencing by another node. And the node must have logged the split
+        # itself.
         if self.absence.first("sbd") or not (self.split and self.split.view(self.node)):
             return False
         signs = ("ha-lockless", "watchdog-warning")
         warned = self.events.first(*signs, on=self.node, since=self.onset, until=self.log_end)
+        # Either the cluster waited for the node's watchdog, or the watchdog was about to expire and the
+        # node then restarted although no other node fenced it.
         awaited = self.absence.first("ha-fenced") or self.fencing.detail("self-fence-awaited")
-        reset = warned and self.absence.first(*START_KINDS) and not self.fencing.success
-        return bool(self.absence.first("watchdog-reset") or awaited or reset)
+        probably_reset = warned and self.absence.first(*START_KINDS) and not self.fencing.success
+        return bool(self.absence.first("watchdog-reset") or awaited or probably_reset)
 
     @property
     def missing_logs(self) -> tuple[str, ...]:
         """Returns `(node,)` if the node's log is missing for the onset, or else an empty tuple."""
-        logs, node, time = self.events, self.node, self.onset
-        return () if logs.covers(node, time) and logs.is_log_complete(node, time) else (node,)
+        index, node, time = self.events, self.node, self.onset
+        return () if index.covers(node, time) and index.is_log_complete(node, time) else (node,)
 
     def early_events(self, *kinds: str) -> list[NodeEvent]:
         """Returns the events of these kinds from before the cluster noticed the loss."""
@@ -349,7 +362,9 @@ def explain_ordered_fencing(case: AbsenceCase) -> AbsenceCause | None:
     elif fencing.reason_part("attribute"):
         return _describe_request(case, time, "its node attribute 'terminate' was set")
     elif fencing.client and not fencing.detail("fence-confirmed"):
-        # The result of fencing a running node is announced together with its loss.
+        # Without the line of the request, `time` may be that of the result, which is announced together
+        # with the loss of a running node. With that line, the request must come by the onset, and before
+        # the loss was noticed. Otherwise it only reacts to the loss.
         latest = (
             split.onset + SAME_CHANGE_WINDOW
             if split and fencing.request

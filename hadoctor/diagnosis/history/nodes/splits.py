@@ -1,6 +1,8 @@
 """Indexes the log events, and finds the splits in them.
 
-A split is a change of the membership in which nodes lose each other."""
+A split is a change of the membership in which nodes lose each other. The kinds of events are defined in
+facts/logs/messages.txt and facts/logs/history/. For example, "ring" is corosync's message about a new
+membership, and "lost" and "joined" are Pacemaker's messages about one peer."""
 
 from __future__ import annotations
 
@@ -38,6 +40,7 @@ class EventIndex:
         self.resources: set[str] = set()
         """The names of the resources that appear in the logs."""
         self._names = node_names_by_id(logs)
+        """The node names by ID."""
         self._commands = sudo_commands(logs)
         self._stretches = {
             log.node: sorted(log.covered, key=lambda stretch: stretch.last) for log in logs
@@ -46,8 +49,12 @@ class EventIndex:
             log.node: sorted(stretch.first for stretch in log.covered) for log in logs
         }
         self._merged: dict[str, list[NodeEvent]] = {}
+        """The events of each kind from all nodes, without duplicates. A kind is added when it is first
+        searched for."""
         self._by_kind: dict[str, list[NodeLog]] = defaultdict(list)
+        """For each kind of event, the logs reduced to that kind."""
         self._origins: dict[tuple[str, str], set[str]] = defaultdict(set)
+        """For each node and kind of event, the names of the logs that have such events."""
         for log in logs:
             events = defaultdict(list)
             for event in log.events:
@@ -116,6 +123,7 @@ class EventIndex:
     def covers(self, node: str, time: float) -> bool:
         """Returns whether the logs of a node would show what it did at this time."""
         events = self.logs[node].events if node in self.logs else ()
+        # The first and the last event, the start of the first stretch, and the end of the last.
         times = [event.time for event in (*events[:1], *events[-1:])] + self._stretch_starts.get(
             node, []
         )[:1]
@@ -124,11 +132,14 @@ class EventIndex:
         return bool(times) and min(times) - MAX_SILENCE <= time <= max(times) + MAX_SILENCE
 
     def is_log_complete(self, node: str, time: float) -> bool:
-        """Returns whether silence in a node's log is meaningful: the log is not a selection of lines, and
-        it goes back to `time` or as far as the other logs."""
+        """Returns whether silence in a node's log is meaningful: the log has stretches, which a mere
+        selection of lines lacks, and it goes back to `time`, or no node's log goes back much further than
+        that."""
         node_starts = self._stretch_starts.get(node)
-        others = [starts[0] for starts in self._stretch_starts.values() if starts]
-        return bool(node_starts and (node_starts[0] <= time or min(others) > time - MAX_SILENCE))
+        log_starts = [starts[0] for starts in self._stretch_starts.values() if starts]
+        return bool(
+            node_starts and (node_starts[0] <= time or min(log_starts) > time - MAX_SILENCE)
+        )
 
     def is_real_name(self, name: str) -> bool:
         """Returns whether `name` is the name of a node, and not a placeholder for an ID."""
@@ -197,6 +208,7 @@ def find_splits(index: EventIndex) -> list[Split]:
     """Returns all splits in the logs, in order of time."""
     groups: list[list[SplitView]] = []
     for view in sorted(_find_views(index), key=lambda view: view.event.time):
+        # Only the last three groups are tried, the newest first.
         group = next(
             (group for group in groups[:-4:-1] if _is_same_split(index, group, view)), None
         )
@@ -224,6 +236,7 @@ def dropped_nodes(index: EventIndex, split: Split, expected: set[str]) -> set[st
 def rejoin_events(index: EventIndex) -> dict[str, list[NodeEvent]]:
     """Returns for each node the events that show it in contact with other nodes."""
     by_node: dict[str, list[NodeEvent]] = {}
+    # Gaining quorum ("quorum") counts as contact too, although that message names no peer.
     for event in index.find("ring", "joined", "ha-node-online", "quorum"):
         peers = {*index.node_names(event.get("joined")), event.get("peer")} - {event.node, ""}
         if peers or event.kind == "quorum":
@@ -243,6 +256,8 @@ def _find_views(index: EventIndex) -> Iterator[SplitView]:
             # A remote or guest node comes and goes with its resource.
             lost -= index.resources if event.kind == "lost" else set()
             gap = event.time - views[-1].event.time if views else INF
+            # Pacemaker repeats the loss in the last view, late if corosync waited for a quorum device. It
+            # is a new loss only if the peer joined in between.
             if event.kind == "lost" and gap < QDEVICE_WAIT and lost <= views[-1].lost:
                 since = views[-1].event.time + ROUNDING_ERROR
                 joined = index.find(
@@ -250,6 +265,8 @@ def _find_views(index: EventIndex) -> Iterator[SplitView]:
                 )
                 if not any(join.get("peer") in lost for join in joined):
                     continue
+            # Messages at about the same time are one loss, if one of them is Pacemaker's. It has the names
+            # of the nodes, so the placeholders for their IDs are dropped.
             if lost and gap <= 2 * ROUNDING_ERROR and "lost" in (event.kind, views[-1].event.kind):
                 all_lost = views[-1].lost | lost
                 main_event = event if event.kind == "ring" else views[-1].event
@@ -257,12 +274,14 @@ def _find_views(index: EventIndex) -> Iterator[SplitView]:
             elif lost:
                 views.append(SplitView(event, lost))
         uses_qdevice = index.origins(node, "qdevice-asked", "qdevice-lost")
-        for view, following in zip(
+        for view, next_view_at in zip(
             views, [*(view.event.time for view in views[1:]), INF], strict=False
         ):
             time = view.event.time
+            # A loss of quorum belongs to this view if it is logged from a second before it until just
+            # before the next view.
             until = min(
-                following - 0.1, time + (QDEVICE_WAIT if uses_qdevice else SAME_CHANGE_WINDOW)
+                next_view_at - 0.1, time + (QDEVICE_WAIT if uses_qdevice else SAME_CHANGE_WINDOW)
             )
             quorum_loss = index.first("minority", "no quorum", on=node, since=time - 1, until=until)
             yield view._replace(quorum_loss=quorum_loss)
@@ -273,7 +292,8 @@ def _is_same_split(index: EventIndex, group: Sequence[SplitView], view: SplitVie
     since, until = group[0].event.time, view.event.time
     if until - since <= SAME_CHANGE_WINDOW:
         return True
-    # The other side may notice much later, for instance after a pause.
+    # The other side may notice much later, for instance after a pause. It is still the same split if two
+    # nodes lost each other, and this node has neither joined nor seen a join since.
     return (
         until - since < FENCING_WINDOW
         and any(view.node in other.lost and other.node in view.lost for other in group)
@@ -301,12 +321,19 @@ def _build_split(index: EventIndex, views: Sequence[SplitView]) -> Split:
         # The warning about a late token and the timeout after it belong together, so only the last message
         # counts.
         tokens += [event for event in recent[-1:] if event.kind != "ring"]
+    # Prefer a timeout ("token") to a warning ("token-late"), and then the latest message.
     token = min(tokens, key=lambda event: (event.kind != "token", -event.time), default=None)
     if token:
+        # If the message does not state the token timeout, derive it from the consensus timeout, which
+        # passes between that message and the new ring.
         waited = float(token.get("ms") or 0) / 1000 or (time - token.time) / CONSENSUS_FACTOR
         onset = token.time - waited
     else:
         onset = time - DEFAULT_DETECTION_TIME
+    # A corosync that stops says goodbye. If it does not, its peers log "Failed to receive the leave
+    # message", which is the kind "left". So a split is orderly if there is a new ring without that message,
+    # just one node left, and nothing shows a failure: no token timeout, no link down, no mutual loss and no
+    # fencing.
     near = index.find("ring", "left", since=time - ROUNDING_ERROR, until=time + SAME_CHANGE_WINDOW)
     orderly = (
         {event.kind for event in near} == {"ring"}
@@ -324,14 +351,20 @@ def _unexpectedly_dropped(index: EventIndex, split: Split) -> set[str]:
     """Returns the nodes that dropped out in a split that no stop or fencing announced."""
     observers = {view.node for view in split.views}
     paused = {node for node in observers if find_pause(index, node, split)}
+    # A paused node dropped out, even if its own log says that the others left. That holds if a node that
+    # was not paused logged the split too, or if the logs of the lost nodes are missing.
     if paused and (observers - paused or not split.lost & index.logs.keys()):
         return paused | {
             node for view in split.views if view.node not in paused for node in view.lost
         }
     quorate = [view for view in split.views if not view.quorum_loss]
+    # The nodes that both logged a loss and were lost by others.
     mutual = observers & split.lost
     if not quorate:
-        # Without a majority, the logs of the lost nodes tell whether those failed.
+        # No observer has quorum, so it is unclear which side is the cluster. Nodes that lost each other all
+        # dropped out. If a lost node has a log for that time but logged no split, the lost nodes have
+        # failed. If neither applies, the observers dropped out if they lost several peers or were reset,
+        # and otherwise their one peer did.
         failed = {node for node in split.lost - observers if index.covers(node, split.time)}
         failed = failed and split.lost - observers
         observers_isolated = len(split.lost) > 1 or any(
@@ -342,8 +375,11 @@ def _unexpectedly_dropped(index: EventIndex, split: Split) -> set[str]:
         # With two nodes, the loser of the race for fencing keeps quorum to the end.
         losers = {node for node in observers if _lost_fence_race(index, node, split)}
         return losers or {node for view in quorate for node in view.lost}
+    # Both sides logged the split. The cluster is the quorate side that lost the fewest nodes.
     fewest = min(len(view.lost) for view in quorate)
     dropped = {node for view in quorate if len(view.lost) == fewest for node in view.lost}
+    # If that would drop every quorate observer, the sides are equal, as with two_node. Then the first
+    # fencing, or else a reset, shows which one lost.
     if dropped < mutual or not dropped >= {view.node for view in quorate}:
         return dropped
     return (
@@ -360,9 +396,11 @@ def find_pause(index: EventIndex, node: str, split: Split) -> NodeEvent | None:
         for event in index.find(
             "paused", on=node, since=split.onset, until=split.time + FENCING_WINDOW
         )
+        # The pause is logged when it is over, and must have begun by the time of the loss.
         if event.time - stated_seconds(event)
         <= min(split.time, split.onset + SAME_CHANGE_WINDOW + DEFAULT_DETECTION_TIME)
-        # A short pause cannot explain the loss, unless it is all that the log has.
+        # A pause of less than 70 % of the token timeout cannot explain the loss. If no message gives that
+        # timeout, any pause counts.
         and (not split.token or stated_seconds(event) >= 0.7 * (split.token.time - split.onset))
     ]
     return max(pauses, key=stated_seconds, default=None)
@@ -383,10 +421,10 @@ def stated_seconds(event: NodeEvent) -> float:
 def was_reset(index: EventIndex, node: str, split: Split) -> bool:
     """Returns whether the node's log shows a reset before anything that would have ended the split."""
     reset_kinds = ("watchdog-reset", "watchdog-warning", "sbd", "boot", "corosync", "pacemakerd")
-    other_kinds = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
+    ending_kinds = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
     first = index.first(
         *reset_kinds,
-        *other_kinds,
+        *ending_kinds,
         on=node,
         since=split.time + 0.1,
         until=split.time + FENCING_WINDOW,

@@ -1,7 +1,9 @@
 """Finds what happened just before a node was lost, such as a command or a firewall reload. Only the timing
 links these suspects to the loss.
 
-Also finds near misses: trouble with the token, a link or the quorum device in which no node was lost."""
+Also finds near misses: trouble with the token, a link or the quorum device in which no node was lost.
+
+The kinds of events, such as "nic-down", are defined in facts/logs/messages.txt and facts/logs/history/."""
 
 from __future__ import annotations
 
@@ -60,6 +62,7 @@ _NETWORK_CHANGE_WORDS = {
     "disconnect",
 }
 _GUEST_INTERFACES = ("veth", "tap", "vnet", "fwbr", "fwln", "fwpr", "docker")
+"""The prefixes of interfaces that come and go with virtual machines and containers."""
 _CLUSTER_DAEMONS = ("corosync", "pacemaker", "sbd")
 _POWER_COMMANDS = {"reboot", "shutdown", "poweroff", "halt"}
 _UPGRADE_TOOLS = {"apt", "apt-get", "dpkg", "dnf", "yum", "zypper", "needrestart"}
@@ -103,7 +106,8 @@ def find_network_suspect(
         step = down.step(f"{interface} {how}", decisive=True)
         advice = f"check {check} of {interface} on {down.node}"
         return NetworkSuspect(down.node, f"{interface} on {down.node} {how}", (step,), advice)
-    # Packets of another cluster may have been rejected all along.
+    # Packets of another cluster may have been rejected all along. So a rejection counts only if the first
+    # one of the last minutes comes with the onset.
     rejected = index.first("key-differs", since=onset - OVERLOAD_WINDOW, until=noticed)
     if rejected and rejected.time >= onset - 1:
         step = rejected.step("could not authenticate packets", decisive=True)
@@ -142,20 +146,26 @@ def stop_command_matcher(node: str) -> Callable[[SudoCommand], bool]:
 
     def matches(command: SudoCommand) -> bool:
         words = command.text.split()
-        ending = {"stop", "restart"} & set(words)
-        if command.tool in ("pcs", "crm") and "cluster" in words and ending:
+        stop_words = {"stop", "restart"} & set(words)
+        if command.tool in ("pcs", "crm") and "cluster" in words and stop_words:
+            # The nodes follow the first three words, as in `pcs cluster stop node1`.
             named_nodes = [word for word in words[3:] if not word.startswith("-")]
             return "--all" in words or node in (named_nodes or [command.node])
+        # Otherwise the command must run on the node: a reboot or shutdown (also through systemctl), a
+        # package upgrade, which may restart the daemons, `corosync-cfgtool -H`, which stops corosync, or a
+        # stop of a daemon.
         return command.node == node and bool(
             _POWER_COMMANDS & {command.tool, *words[1:2]}
             or command.tool in (*_UPGRADE_TOOLS, "corosync-cfgtool" if "-H" in words else "")
-            or (ending and any(word.startswith(_CLUSTER_DAEMONS) for word in words))
+            or (stop_words and any(word.startswith(_CLUSTER_DAEMONS) for word in words))
         )
 
     return matches
 
 
 def is_fence_command(command: SudoCommand) -> bool:
+    """Returns whether a command requests fencing: directly, or by setting the node attribute
+    `terminate`."""
     words = set(command.text.split())
     if command.tool == "stonith_admin":
         return any(word.startswith(("-B", "-F", "--reboot", "--fence")) for word in words)
@@ -195,7 +205,8 @@ def _command_suspect(command: SudoCommand, advice: str) -> NetworkSuspect:
 def _unit_suspect(index: EventIndex, event: NodeEvent) -> NetworkSuspect:
     """Returns the suspect for a start, stop or reload of a firewall or network unit."""
     name = event.get("firewall") or event.get("network")
-    # Before release 250, systemd logs the description of a unit instead of its name.
+    # Before release 250, systemd logs the description of a unit instead of its name. The only such text
+    # with spaces here is "Raise network interfaces", for networking.service.
     name = "networking" if " " in name else name
     verb = {"reloading": "reloaded", "stopping": "stopped"}.get(
         event.get("verb").lower(), "started"
@@ -235,6 +246,8 @@ def _describe_overload(event: NodeEvent) -> str:
 NEAR_MISS_GAP = 600.0
 """Seconds without trouble that end an incident."""
 _NEAR_MISS_KINDS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
+"""The kinds of events that show a near miss. The first kind that occurs names the incident. "minority" is
+the message that a node has lost quorum."""
 
 
 def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incident]:
@@ -243,6 +256,8 @@ def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incid
     periods = sorted(
         (loss.start - SAME_CHANGE_WINDOW, loss.end + SAME_CHANGE_WINDOW) for loss in losses
     )
+    # `ends[n]` is the latest end of the periods up to number n. So a sign is within some period if it is
+    # not after that end for the last period that began before it.
     ends = list(accumulate((end for _, end in periods), max))
     groups: list[list[NodeEvent]] = []
     for sign in index.find(*_NEAR_MISS_KINDS):
@@ -258,25 +273,28 @@ def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incid
 def _is_routine(index: EventIndex, sign: NodeEvent) -> bool:
     """Returns whether a sign of trouble is normal: links go down after a node has left, and a starting node
     has to wait for the quorum device."""
+    # "connected" is set if an existing connection broke, and empty if none could be made.
     if sign.kind == "qdevice-lost" and not sign.get("connected"):
         return bool(
             index.find(
                 *START_KINDS, on=sign.node, since=sign.time - FLAPPING_WINDOW, until=sign.time
             )
         )
+    # A link is expected to go down if its peer left the ring in the last 30 seconds.
     rings = index.find("ring", on=sign.node, since=sign.time - FLAPPING_WINDOW / 4, until=sign.time)
     return sign.kind == "link" and any(sign.get("id") in ring.get("left").split() for ring in rings)
 
 
 def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incident:
     """Returns the incident for the signs of one near miss."""
-    first = min(signs, key=lambda sign: _NEAR_MISS_KINDS.index(sign.kind))
-    start, end = first.time - stated_seconds(first), signs[-1].time
+    main_sign = min(signs, key=lambda sign: _NEAR_MISS_KINDS.index(sign.kind))
+    start, end = main_sign.time - stated_seconds(main_sign), signs[-1].time
     link_ends = {
         frozenset((sign.node, *index.node_names(sign.get("id"))))
         for sign in signs
         if sign.kind == "link"
     }
+    # If all the failed links end at one node, that node is at fault.
     common = frozenset.intersection(*link_ends) if link_ends else frozenset()
     node = next(iter(common)) if len(common) == 1 else None
     advice, unknown = (
@@ -284,25 +302,27 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         "where packets were lost",
     )
     trigger = Trigger.CUT_OFF
-    if first.kind == "token":
+    if main_sign.kind == "token":
         text = "corosync lost the token"
         trigger = Trigger.UNKNOWN
         unknown = "whether the network or a node held it up"
-    elif first.kind == "qdevice-lost":
-        nodes = sorted({sign.node for sign in signs if sign.kind == first.kind})
+    elif main_sign.kind == "qdevice-lost":
+        nodes = sorted({sign.node for sign in signs if sign.kind == main_sign.kind})
         text, node = f"{listed(nodes)} could not reach the quorum device", None
         advice, unknown = "check qnetd and the route to it", "whether qnetd or the network failed"
-    elif first.kind == "minority":
-        text, trigger = f"the votes of {first.node}'s partition changed", Trigger.UNKNOWN
+    elif main_sign.kind == "minority":
+        text, trigger = f"the votes of {main_sign.node}'s partition changed", Trigger.UNKNOWN
         advice, unknown = "check the expected votes and the quorum device", "why they changed"
     else:
-        pair = sorted((first.node, *index.node_names(first.get("id"))))
-        where = f"between {listed(pair)}" if pair[1:] and not node else f"of {node or first.node}"
-        text = f"corosync's link {first.get('link')} {where} went down"
-        advice = f"check the interfaces, cables and switch of link {first.get('link')}"
-    steps = [first.step(text, decisive=True)]
-    pauses = index.find("paused", since=start, until=first.time + 2 * SAME_CHANGE_WINDOW)
-    pauses = [pause for pause in pauses if pause.time - stated_seconds(pause) <= first.time]
+        pair = sorted((main_sign.node, *index.node_names(main_sign.get("id"))))
+        where = (
+            f"between {listed(pair)}" if pair[1:] and not node else f"of {node or main_sign.node}"
+        )
+        text = f"corosync's link {main_sign.get('link')} {where} went down"
+        advice = f"check the interfaces, cables and switch of link {main_sign.get('link')}"
+    steps = [main_sign.step(text, decisive=True)]
+    pauses = index.find("paused", since=start, until=main_sign.time + 2 * SAME_CHANGE_WINDOW)
+    pauses = [pause for pause in pauses if pause.time - stated_seconds(pause) <= main_sign.time]
     if paused := max(pauses, key=stated_seconds, default=None):
         trigger, node, start = (
             Trigger.STOOD_STILL,
@@ -313,22 +333,25 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         step = paused.step("corosync froze", decisive=True)
         steps.append(step._replace(time=start))
         advice, unknown = f"check the hypervisor and the memory of {node}", "why it stood still"
-    elif suspect := find_network_suspect(index, list(index.logs), start, first.time + 1):
+    elif suspect := find_network_suspect(index, list(index.logs), start, main_sign.time + 1):
         trigger, node = Trigger.CUT_OFF, suspect.node
         text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
         unknown = "whether this was the cause: only the timing links it to the loss"
         steps += suspect.steps
-    ups = index.find("link-up", on=first.node, since=end, until=end + NEAR_MISS_GAP)
-    if up := next((event for event in ups if event.get("link") == first.get("link")), None):
+    ups = index.find("link-up", on=main_sign.node, since=end, until=end + NEAR_MISS_GAP)
+    if up := next((event for event in ups if event.get("link") == main_sign.get("link")), None):
         steps.append(up.step(f"link {up.get('link')} was up again"))
-    times = sum(
-        sign.node == first.node and sign.event.values == first.event.values for sign in signs
+    repeats = sum(
+        sign.node == main_sign.node and sign.event.values == main_sign.event.values
+        for sign in signs
     )
-    text += f" ({times} times)" if times > 1 and first.kind != "qdevice-lost" else ""
+    text += f" ({repeats} times)" if repeats > 1 and main_sign.kind != "qdevice-lost" else ""
     outcome = "no node was lost"
-    silent = not index.find("ring", since=first.time, until=end + MAX_DETECTION_TIME)
-    # Saved facts and pasted text have only some of the lines, so their silence proves nothing.
-    if silent and (first.kind == "token" or not index.logs[first.node].covered):
+    no_new_ring = not index.find("ring", since=main_sign.time, until=end + MAX_DETECTION_TIME)
+    # If no new ring follows, no node was lost. But a lost token should lead to one, so the log may end too
+    # early. And saved facts and pasted text have only some of the lines (`covered` is empty), so their
+    # silence proves nothing.
+    if no_new_ring and (main_sign.kind == "token" or not index.logs[main_sign.node].covered):
         outcome = "the logs do not show what followed"
     if minority := next((sign for sign in signs if sign.kind == "minority"), None):
         outcome = f"{minority.node} lost quorum"

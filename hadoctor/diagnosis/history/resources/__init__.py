@@ -4,7 +4,9 @@
 * `changes` reads the changes that make the scheduler move healthy resources.
 * `chains` links all these with the losses of nodes. Each chain becomes one incident.
 * `evidence` finds what was logged just before a failure, and calculates the outages.
-* `steps` builds the timeline of a chain, and the phrases for its summary."""
+* `steps` builds the timeline of a chain, and the phrases for its summary.
+
+The kinds of events, such as "too-active", are defined in facts/logs/history/pacemaker.txt."""
 
 from __future__ import annotations
 
@@ -41,6 +43,7 @@ _MANUAL_CHANGES = (
     LoggedChangeKind.CLEANUP,
 )
 _DEFAULT_EFFECT = "resources were to be stopped"
+"""The effect to report if the logs show a plan, but not its result."""
 
 
 @dataclass
@@ -61,6 +64,7 @@ class IncidentFormatter:
             return None
         timeline = steps_of_chain(chain, self.services, self.failure_evidence)
         if isinstance(root, NodeLoss):
+            # The recovery after a fencing goes without saying, unless a later change moved resources again.
             moved = f"; {effect}" if effect and (chain.changes or not root.incident.fenced) else ""
             incident = root.incident._replace(
                 cause=root.incident.cause + _later_failure_clause(chain) + moved
@@ -110,8 +114,10 @@ class IncidentFormatter:
             for failure in chain.failures
             if (failure.resource, failure.task) == (first.resource, first.task)
         ]
-        times = sum(failure.node == first.node for failure in repeats)
-        others = dict.fromkeys(failure.node for failure in repeats if failure.node != first.node)
+        count_on_node = sum(failure.node == first.node for failure in repeats)
+        other_nodes = dict.fromkeys(
+            failure.node for failure in repeats if failure.node != first.node
+        )
         nodes = {action.source for action in chain.actions} | {loss.node for loss in chain.losses}
         node, cause = first.node, _failure_with_reason(first)
         # The connection to a remote node is a resource with the name of that node.
@@ -120,13 +126,15 @@ class IncidentFormatter:
                 first.resource,
                 f"the connection to the remote node {first.resource} failed",
             )
-        cause += f" ({times} times)" if times > 1 else ""
-        cause += f", and then on {listed(others)}" if others else ""
+        cause += f" ({count_on_node} times)" if count_on_node > 1 else ""
+        cause += f", and then on {listed(other_nodes)}" if other_nodes else ""
         clues = [clue for clue in self.failure_evidence.host_clues(first) if clue.cause_text]
         if clues:
             cause += f", probably because {clues[0].cause_text}"
         cause += _later_failure_clause(chain)
         banned = find_threshold_ban(chain)
+        # By default one failed start bans a resource, although the scheduler's message blames
+        # migration-threshold.
         if banned and not any(failure.task == "start" for failure in chain.failures):
             cause += f"; '{banned.get('resource')}' reached its migration-threshold"
             cause += f", so {effect}" if effect else ""
@@ -163,7 +171,8 @@ def _later_failure_clause(chain: CausalChain) -> str:
     else an empty string."""
     root = chain.root
     task = root.task if isinstance(root, LoggedOperation) else ""
-    # A primary that has died cannot be demoted, which does no further harm.
+    # Leave out monitors and repeats of the first failure. Leave out demotions too: a primary that has died
+    # cannot be demoted, which does no further harm.
     later = [
         failure for failure in chain.failures if failure.task not in ("monitor", "demote", task)
     ]
@@ -233,6 +242,8 @@ def _unexplained_incident(chain: CausalChain, effect: str) -> Incident:
                 f"make sure that only the cluster starts '{resource}', and not systemd at boot",
             )
             return incident._replace(trigger=Trigger.FAILURE, cause=cause, advice=advice)
+        # "recalled" is the scheduler's reminder of an earlier failure, whose own lines are not in these
+        # logs.
         if note.kind == "recalled" and disturbed[resource].verb == "Recover":
             cause = f"'{resource}' failed on {node} ({note.get('task')}: {note.get('result')}); {effect}"
             return incident._replace(
@@ -290,10 +301,12 @@ class Adviser:
     """`pcs` or `crm`, if the logs show which one people use."""
 
     def advice(self, chain: CausalChain) -> Iterator[str]:
-        last = {
+        """Yields the advice for a chain: on its first three distinct failures, on the fail counts, and on
+        its changes."""
+        latest_failures = {
             (failure.resource, failure.node, failure.task): failure for failure in chain.failures
         }
-        for failure in list(last.values())[:3]:
+        for failure in list(latest_failures.values())[:3]:
             yield from self._advice_on_failure(failure)
         yield from self._advice_on_fail_counts(chain)
         for change in (chain.root, *chain.changes):
@@ -329,12 +342,13 @@ class Adviser:
     def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
         agent_message = self.failure_evidence.agent_error(failure)
         texts = filter(None, (failure.reason, agent_message and agent_message.get("text")))
-        known = next(
+        explanation = next(
             filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
             None,
         )
-        if known and known.do:
-            yield known.do
+        # `do` is the advice that comes with a known message of an agent.
+        if explanation and explanation.do:
+            yield explanation.do
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.host_clues(failure)
         ):
@@ -358,14 +372,14 @@ class Adviser:
 
     def _advice_on_fail_counts(self, chain: CausalChain) -> Iterator[str]:
         banned = find_threshold_ban(chain)
-        # A node that leaves loses its fail counts.
+        # A node that leaves loses its fail counts, so those need no cleanup.
         lost_nodes = {loss.node for loss in chain.losses}
-        last = {
+        latest_failures = {
             (failure.resource, failure.node): failure
             for failure in chain.failures
             if failure.node not in lost_nodes
         }
-        for (resource, node), failure in list(last.items())[:3]:
+        for (resource, node), failure in list(latest_failures.items())[:3]:
             if self.changes.was_undone(resource, node, after=failure.end_time):
                 continue
             cleanup = self._cleanup_command(resource, node)
@@ -378,6 +392,7 @@ class Adviser:
 
     def _advice_on_change(self, change: LoggedChange, chain: CausalChain) -> Iterator[str]:
         words = change.words
+        # The resource is the word after the verb, as in `pcs resource move db`.
         moved = [after for word, after in pairwise(words) if word in ("move", "ban", "migrate")]
         if change.constraints:
             for name in change.constraints:
@@ -399,6 +414,7 @@ class Adviser:
             if not any(operation.task == "start" for operation in chain.operations):
                 yield "if it should run again, remove its target-role=Stopped"
         elif change.kind is LoggedChangeKind.ATTRIBUTE:
+            # The only name in such a change is that of the attribute.
             yield f"find out why {min(change.names)} changed on {change.node}: read the log of its agent"
         elif change.kind in _ADVICE_BY_CHANGE_KIND:
             yield _ADVICE_BY_CHANGE_KIND[change.kind]

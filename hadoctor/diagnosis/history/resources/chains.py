@@ -34,7 +34,9 @@ _SETTLING_TIME = 5.0
 _SETUP_WINDOW = 300.0
 """Seconds after its first start in which a resource is still being set up."""
 _SURVIVABLE_TRIGGERS = (Trigger.CUT_OFF, Trigger.STOOD_STILL, Trigger.UNKNOWN)
+"""The triggers after which a lost node may have kept running."""
 _UNEXPLAINED_TRIGGERS = (Trigger.UNKNOWN, Trigger.WENT_SILENT, Trigger.CRASHED, Trigger.FAILURE)
+"""The triggers of a loss that may really be the fencing for a failed stop."""
 
 
 @dataclass(eq=False)
@@ -74,11 +76,14 @@ def build_chains(
         key=lambda operation: operation.end_time,
     )
     builder = _ChainBuilder(failures, changes, devices)
-    # The inputs are added in order of time. The second key puts causes before their effects if the time
-    # stamps, in whole seconds, are equal.
+    # The inputs are added in order of time. If the time stamps, in whole seconds, are equal, the second key
+    # puts causes before their effects: 0 for a failure without a logged start, such as a monitor, 1 for a
+    # loss, 2 for a plan, 3 for a failure of an operation that a plan started, and 4 for a loss that a
+    # failure caused.
     schedule: list[tuple[float, int, Callable[[], object]]] = []
     for loss in losses:
         blamed = _failure_behind_fencing(loss, failures)
+        # A loss is added a little early, so that rounding cannot put its effects before it.
         time = blamed.end_time if blamed else loss.earliest - 2 * ROUNDING_ERROR
         schedule.append((time, 4 if blamed else 1, partial(builder.add_loss, loss, blamed)))
     schedule += [
@@ -100,6 +105,7 @@ def _plan_timing(
     ended = previous.finished or max(
         [previous.time, *(operation.end_time for operation in previous.operations)]
     )
+    # After a pause, the plan begins a new series. Otherwise it continues the current one.
     if plan.time - ended > (ROUNDING_ERROR if previous.finished else SHORT_DELAY):
         return PlanTiming(plan.time, previous.time, plan.time, previous.time)
     return timing._replace(
@@ -116,12 +122,13 @@ def _failure_behind_fencing(
     first = bisect_right(failures, time - 2 * LONG_DELAY, key=lambda failure: failure.end_time)
     if loss.incident.trigger is Trigger.SHUT_DOWN:
         return None
-    named = {word.partition(":")[0] for word in loss.reason.split()}
+    # The words of a reason such as "db:0 failed there", without instance numbers.
+    reason_words = {word.partition(":")[0] for word in loss.reason.split()}
     unexplained = not loss.reason and loss.incident.trigger in _UNEXPLAINED_TRIGGERS
     for failure in reversed(failures[first:last]):
         # Pacemaker 1.1.16 says only "because of resource failure(s)".
-        reason = {failure.resource, "failed"} <= named or "failure(s)" in named
-        if failure.node == loss.node and (reason or (unexplained and failure.task == "stop")):
+        is_named = {failure.resource, "failed"} <= reason_words or "failure(s)" in reason_words
+        if failure.node == loss.node and (is_named or (unexplained and failure.task == "stop")):
             return failure
         # The connection to a remote node has the name of the node.
         if failure.resource == loss.node:
@@ -143,6 +150,7 @@ class _ChainBuilder:
             self._pending_failures[failure.resource].append(failure)
         self._assigned_failures: set[LoggedOperation] = set()
         self._last_plan_failures: list[LoggedOperation] = []
+        """The failed operations of the last plan."""
         self._chain_of: dict[object, CausalChain] = {}
         """The chain of each operation, command, change, and incident of a lost node."""
         self._losses: dict[str, tuple[NodeLoss, CausalChain]] = {}
@@ -154,9 +162,13 @@ class _ChainBuilder:
         self._unfinished: dict[str, CausalChain] = {}
         """The chain of each resource in the last plan, if that plan was interrupted."""
         self._down: set[str] = set()
+        """The resources that a plan has taken down, and that have not started since."""
         self._demoted: set[str] = set()
+        """The resources whose primary a plan has acted on, and that have not been promoted since."""
         self._last_started_on: dict[str, str] = {}
         self._first_start: dict[str, float] = {}
+        """When each resource first started; 0 if that was part of an incident, so that the resource is not
+        new."""
         self._timing = PlanTiming(0, 0, 0, 0)
         self._previous_plan: SchedulerPlan | None = None
         self._active_chain: CausalChain | None = None
@@ -196,15 +208,20 @@ class _ChainBuilder:
             failure.node, failure.end_time
         ) or self._chain_of_absent_node(failure.resource, failure.end_time):
             return chain
-        # What runs on a remote or guest node fails with its connection.
+        # A failure just after the last activity for its resource continues that chain. What runs on a
+        # remote or guest node fails with the connection, which is a resource with the name of that node.
         for chain in (
             self._latest_chain.get(failure.resource),
             self._latest_chain.get(failure.node),
         ):
             if chain and failure.time - failure.timeout - chain.last_activity <= _SETTLING_TIME:
                 return chain
-        for other in self._active_chain.failures[-1:] if self._active_chain else ():
-            if other.node == failure.node and failure.end_time - other.end_time <= _SETTLING_TIME:
+        # Resources that fail on one node at the same time are one incident.
+        for last_failure in self._active_chain.failures[-1:] if self._active_chain else ():
+            if (
+                last_failure.node == failure.node
+                and failure.end_time - last_failure.end_time <= _SETTLING_TIME
+            ):
                 return self._active_chain
         chain = self._latest_chain.get(failure.resource)
         if (
@@ -214,6 +231,7 @@ class _ChainBuilder:
         ):
             return None
         before = chain.failures[-1]
+        # A fail count of 1 means that the earlier failure was cleaned up, so this one is not a repeat.
         is_repeat = (before.resource, before.node) == (
             failure.resource,
             failure.node,
@@ -221,22 +239,27 @@ class _ChainBuilder:
         return chain if is_repeat or failure.resource in self._down else None
 
     def add_plan(self, plan: SchedulerPlan) -> None:
-        # With time stamps in whole seconds, a plan, its failure and the next plan can have the same time.
         """Adds a plan, dividing its actions and operations among the chains that they belong to."""
+        # With time stamps in whole seconds, a plan, its failure and the next plan can have the same time.
+        # `build_chains` then passes both plans first, so the failures of the last plan are added here.
         for failure in self._last_plan_failures:
             if failure.end_time <= plan.time:
                 self.add_failure(failure)
         self._last_plan_failures = [operation for operation in plan.operations if operation.failure]
         if plan.dc_event and self._in_minority(plan.dc_event.node, plan.time):
-            lost = self._losses[plan.dc_event.node][1]
+            # The plan comes from a partition that is not the cluster. All its operations are effects of
+            # that node's loss.
+            loss_chain = self._losses[plan.dc_event.node][1]
             for operation in plan.operations:
-                self._append_plan(lost, SchedulerPlan(operation.time, None, operations=[operation]))
+                self._append_plan(
+                    loss_chain, SchedulerPlan(operation.time, None, operations=[operation])
+                )
                 # If no partition has quorum, no other plan says that the resource is down.
                 if (
                     operation.task == "stop"
-                    and self._latest_chain.get(operation.resource) is not lost
+                    and self._latest_chain.get(operation.resource) is not loss_chain
                 ):
-                    self._latest_chain[operation.resource] = lost
+                    self._latest_chain[operation.resource] = loss_chain
                     self._down.add(operation.resource)
             return
         if plan.dc_event:
@@ -245,6 +268,9 @@ class _ChainBuilder:
                 _plan_timing(plan, self._previous_plan, self._timing),
                 plan,
             )
+        # Choose a chain for each resource: that of the loss or failure that its action reacts to, or else
+        # the one that is already dealing with it. The remaining actions join the first triggered chain, or
+        # else that of a change.
         triggered = {
             action.resource: chain
             for action in plan.actions
@@ -255,44 +281,47 @@ class _ChainBuilder:
             for action in plan.actions
             if (chain := self._ongoing_chain(action, plan))
         }
-        owners = ongoing | triggered
-        unassigned = [action for action in plan.actions if action.resource not in owners]
+        chain_by_resource = ongoing | triggered
+        unassigned = [action for action in plan.actions if action.resource not in chain_by_resource]
         default_chain = next(iter(triggered.values()), None) or self._chain_of_change(
             unassigned, plan, ongoing
         )
-        parts: dict[CausalChain, SchedulerPlan] = {}
+        plan_by_chain: dict[CausalChain, SchedulerPlan] = {}
         for action in plan.actions:
-            if chain := owners.get(action.resource, default_chain):
-                owners[action.resource] = self._latest_chain[action.resource] = chain
-                if chain not in parts:
-                    parts[chain] = replace(plan, actions=[], operations=[])
-                parts[chain].actions.append(action)
+            if chain := chain_by_resource.get(action.resource, default_chain):
+                chain_by_resource[action.resource] = self._latest_chain[action.resource] = chain
+                if chain not in plan_by_chain:
+                    plan_by_chain[chain] = replace(plan, actions=[], operations=[])
+                plan_by_chain[chain].actions.append(action)
                 if action.disturbs:
                     self._down.add(action.resource)
                 if action.primary:
                     self._demoted.add(action.resource)
         for operation in plan.operations:
-            if operation.resource in owners:
-                parts[owners[operation.resource]].operations.append(operation)
+            if operation.resource in chain_by_resource:
+                plan_by_chain[chain_by_resource[operation.resource]].operations.append(operation)
             if operation.succeeded and operation.task in ("start", "promote", "migrate_from"):
                 self._last_started_on[operation.resource] = operation.node
                 self._first_start.setdefault(
-                    operation.resource, 0 if operation.resource in owners else operation.end_time
+                    operation.resource,
+                    0 if operation.resource in chain_by_resource else operation.end_time,
                 )
                 (self._demoted if operation.task == "promote" else self._down).discard(
                     operation.resource
                 )
-        for chain, part in parts.items():
+        for chain, part in plan_by_chain.items():
             self._append_plan(chain, part)
+        # A plan of the DC that was carried out has dealt with all failures so far. An inferred plan has
+        # only dealt with those of its own resource.
         if plan.dc_event:
-            self._unfinished = {} if plan.finished else owners
+            self._unfinished = {} if plan.finished else chain_by_resource
             if plan.finished or plan.operations:
                 self._unhandled_failures = {}
         else:
             self._unhandled_failures = {
                 name: failure
                 for name, failure in self._unhandled_failures.items()
-                if name not in owners
+                if name not in chain_by_resource
             }
 
     def _with_sources(self, plan: SchedulerPlan) -> SchedulerPlan:
@@ -301,6 +330,7 @@ class _ChainBuilder:
         If a node is fenced before any plan is made, the next plan shows its resources as merely stopped."""
         since = self._previous_plan.time if self._previous_plan else 0
         for loss, _ in self._losses.values():
+            # Whether this is the first plan after the loss, and follows it closely.
             is_next = since < loss.earliest and 0 <= plan.time - loss.latest < LONG_DELAY
             if (
                 is_next
@@ -330,25 +360,28 @@ class _ChainBuilder:
 
     def _chain_of_trigger(self, action: SchedulerAction, plan: SchedulerPlan) -> CausalChain | None:
         """Returns the chain of the loss or failure that `action` reacts to, if there is one."""
-        waiting = self._pending_failures[action.resource]
-        early = action.verb == "Recover" and action.resource not in self._unhandled_failures
+        pending = self._pending_failures[action.resource]
+        precedes_failure = (
+            action.verb == "Recover" and action.resource not in self._unhandled_failures
+        )
         # With rounded time stamps, the recovery may seem to come before the failure.
         if (
-            early
-            and waiting
-            and waiting[0].end_time <= plan.time + ROUNDING_ERROR
-            and waiting[0] not in plan.operations
+            precedes_failure
+            and pending
+            and pending[0].end_time <= plan.time + ROUNDING_ERROR
+            and pending[0] not in plan.operations
         ):
-            self.add_failure(waiting[0])
-        if lost := self._chain_of_absent_node(action.source, plan.time):
-            return lost
+            self.add_failure(pending[0])
+        if loss_chain := self._chain_of_absent_node(action.source, plan.time):
+            return loss_chain
         # After a split without fencing, a resource may run on both sides.
-        twice = ("too-active", action.resource) in (
+        is_too_active = ("too-active", action.resource) in (
             (note.kind, note.get("resource")) for note in plan.notes
         )
-        if twice and (lost := self._chain_of_healed_split(plan.time, SHORT_DELAY)):
-            return lost
+        if is_too_active and (loss_chain := self._chain_of_healed_split(plan.time, SHORT_DELAY)):
+            return loss_chain
         if action.due_to == "no quorum" and self._losses:
+            # Quorum went with the latest loss of a node.
             return max(self._losses.values(), key=lambda entry: entry[0].earliest)[1]
         if failed := self._unhandled_failures.get(action.resource):
             return (
@@ -371,6 +404,8 @@ class _ChainBuilder:
         idle = plan.time - chain.last_activity
         if action.resource in self._unfinished and idle < INCIDENT_GAP:
             return chain
+        # A new stop or move in a plan of the DC has a reason of its own. Without the DC's log each
+        # operation is a plan by itself, so one that follows at once is part of the same recovery.
         if action.disturbs:
             return chain if not plan.dc_event and idle < _SETTLING_TIME else None
         if idle < _SETTLING_TIME:
@@ -380,8 +415,8 @@ class _ChainBuilder:
         late = not plan.dc_event or (
             idle > INCIDENT_GAP and any(operation.failure for operation in plan.operations)
         )
-        waiting = self._demoted if action.verb == "Promote" else self._down
-        return chain if action.resource in waiting and not late else None
+        awaiting_start = self._demoted if action.verb == "Promote" else self._down
+        return chain if action.resource in awaiting_start and not late else None
 
     def _chain_of_change(
         self, actions: list[SchedulerAction], plan: SchedulerPlan, ongoing: dict[str, CausalChain]
@@ -404,6 +439,7 @@ class _ChainBuilder:
             if plan.dc_event
             else changes.reason_by_timing(actions, plan.time)
         )
+        # While a recovery is under way, only an edit of the configuration begins a new chain.
         if ongoing_chain and not (change and change.kind is LoggedChangeKind.CONFIGURATION):
             if (
                 change
@@ -416,6 +452,7 @@ class _ChainBuilder:
             return None
         if not change:
             return self._start_chain(None, plan.time)
+        # All changes that one command made share one chain.
         key = change.command or (change.kind, change.time, change.version)
         chain = self._chain_of.get(key) or self._chain_before_failback(change, disturbed)
         if not chain:
@@ -432,20 +469,22 @@ class _ChainBuilder:
         failback belongs to that incident."""
         # A node that was cut off logs that the other nodes joined, so the name in `change` cannot be used.
         if change.kind is LoggedChangeKind.JOIN and (
-            lost := self._chain_of_healed_split(change.time, _SETTLING_TIME)
+            loss_chain := self._chain_of_healed_split(change.time, _SETTLING_TIME)
         ):
-            return lost
+            return loss_chain
         chain = self._latest_chain.get(actions[0].resource)
         if not chain or change.command or change.time - chain.last_activity > INCIDENT_GAP:
             return None
         if change.kind is LoggedChangeKind.EXPIRED:
             return chain if chain.failures else None
         returned = any(loss.node == change.node for loss in chain.losses)
+        # Agents set the node attributes `master-*` while their instances start and stop. So such a change
+        # belongs to the incident if it follows closely, or comes from a node that has returned.
         is_promotion_score = any(name.startswith("master-") for name in change.names)
-        settling = is_promotion_score and change.time - chain.last_activity < SHORT_DELAY
+        follows_closely = is_promotion_score and change.time - chain.last_activity < SHORT_DELAY
         return (
             chain
-            if settling
+            if follows_closely
             or (returned and (is_promotion_score or change.kind is LoggedChangeKind.JOIN))
             else None
         )
@@ -485,13 +524,14 @@ class _ChainBuilder:
             and not isinstance(active.root, LoggedChange)
         ):
             return active
-        senders = [chain for _, chain in self._losses.values()]
+        # A start may take over from a lost node, or from a failure on another node.
+        source_chains = [chain for _, chain in self._losses.values()]
         if active and any(failure.node != node for failure in active.failures[-1:]):
-            senders.append(active)
+            source_chains.append(active)
         recent = (
-            sender
-            for sender in reversed(senders)
-            if starts and plan.time - sender.last_activity < LONG_DELAY
+            source_chain
+            for source_chain in reversed(source_chains)
+            if starts and plan.time - source_chain.last_activity < LONG_DELAY
         )
         following = (
             active if active and plan.time - active.last_activity < 2 * ROUNDING_ERROR else None

@@ -1,5 +1,11 @@
 """Finds the changes that make the scheduler move healthy resources: edits of the CIB, node attributes,
-tickets, timers and joining nodes."""
+tickets, timers and joining nodes.
+
+The kinds of events and their fields are defined in commands.txt and pacemaker.txt in facts/logs/history/.
+In a line of a CIB difference, `sign` is "++" for an added element, "--" for a removed one, "+" for a
+changed one and "+~" for a moved one. `new` and `newid` are the tag and the ID of an added element.
+`section`, `parent` (a group or clone) and `owner` (a primitive) come from the XPath at the start of the
+line."""
 
 from __future__ import annotations
 
@@ -26,6 +32,7 @@ serves as the assumed length of a monitor interval or timeout that is not logged
 SHORT_DELAY = 10.0
 """The maximum seconds from a change that reaches the scheduler at once to its plan."""
 _INTERNAL_PROPERTIES = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
+"""The cluster properties that Pacemaker and its tools set by themselves."""
 _STRUCTURAL_ELEMENTS = (
     "primitive",
     "group",
@@ -66,7 +73,8 @@ class LoggedChange(NamedTuple):
     """The description. For a change by a person it has no subject: "set nic=eth0 on 'vip'"."""
     events: tuple[NodeEvent, ...] = ()
     names: frozenset[str] = frozenset()
-    """The resources and settings that the change mentions."""
+    """The resources and settings that the change mentions. A change of an attribute, a cleanup and an
+    expired failure have exactly one."""
     tool: str = ""
     """The program that changed the CIB."""
     version: str = ""
@@ -77,6 +85,7 @@ class LoggedChange(NamedTuple):
 
     @property
     def words(self) -> list[str]:
+        """Returns the words of the change's command, if that is known."""
         return self.command.words if self.command else []
 
     @property
@@ -131,8 +140,9 @@ class ChangeIndex:
                 > SHORT_DELAY
             )
             changes.append(change if late else with_command)
-        # The journal logs a change only if it aborts a running transition. So it may lack the command's own
-        # change and show a later one, and the command is kept as a change by itself.
+        # The journal logs a change only if it aborts a running transition. So the change that was matched
+        # to a command may be a later one, and the command's own may be missing. Such a command is also kept
+        # as a change by itself, like one that matches no change.
         accounted_for = {change.command for change in changes if not _is_abort(change)}
         for command in self._commands:
             if command not in accounted_for:
@@ -143,10 +153,15 @@ class ChangeIndex:
                 )
         self._changes = sorted(changes, key=lambda change: change.time)
         self._undone_at: dict[tuple[str, str], float] = {}
+        """When a fail count was last cleared, by resource and node, and when an element was last removed,
+        by its ID and ""."""
         for change in self._changes:
             if change.kind in (LoggedChangeKind.CLEANUP, LoggedChangeKind.EXPIRED):
+                # Such a change has one name: the resource.
                 self._undone_at[min(change.names), change.node] = change.time
             for event in change.events:
+                # A removed element is in a "--" line of a difference, or in the field `removed` of an
+                # aborted transition.
                 if name := event.get("id") if event.get("sign") == "--" else event.get("removed"):
                     self._undone_at[name, ""] = change.time
 
@@ -159,6 +174,8 @@ class ChangeIndex:
         self, actions: Sequence[SchedulerAction], timing: PlanTiming
     ) -> LoggedChange | None:
         """Returns the change that best explains the actions of a plan, or None."""
+        # Search from LONG_DELAY before the current series of plans. A long series is cut short at its last
+        # completed plan, or at LONG_DELAY before this plan if that is earlier.
         oldest = (
             max(timing.busy_since, min(timing.settled_at, timing.time - LONG_DELAY)) - LONG_DELAY
         )
@@ -172,6 +189,8 @@ class ChangeIndex:
         return min(
             filter(None, fitting),
             key=lambda change: (
+                # Prefer a change from before the plan, then the kind with precedence, a certain change, and
+                # the latest.
                 change.time > timing.time,
                 change.kind.value,
                 not change.certain,
@@ -185,6 +204,7 @@ class ChangeIndex:
     ) -> LoggedChange | None:
         """Returns the change just before `time` that best explains the actions. This is used if the DC's
         log is missing, so that only the timing points to the reason."""
+        # Try a very short period first. A change that only the longer period finds is uncertain.
         for seconds in (2 * ROUNDING_ERROR, SHORT_DELAY):
             if change := self.reason_for(
                 actions, PlanTiming(time, time - seconds, time, time - seconds)
@@ -207,7 +227,7 @@ class ChangeIndex:
         last = bisect_right(
             self._commands, change.time + ROUNDING_ERROR, key=lambda command: command.time
         )
-        before = [
+        candidates = [
             command
             for command in self._commands[first:last]
             if command.node == change.node or not change.tool
@@ -217,14 +237,14 @@ class ChangeIndex:
             if change.kind is LoggedChangeKind.CLEANUP
             else change.names
         )
-        if matching := [command for command in before if words & _command_words(command)]:
+        if matching := [command for command in candidates if words & _command_words(command)]:
             return change._replace(command=matching[-1])
         if (
             change.kind is LoggedChangeKind.CONFIGURATION
-            and before
-            and change.time - before[-1].time < SHORT_DELAY
+            and candidates
+            and change.time - candidates[-1].time < SHORT_DELAY
         ):
-            return change._replace(command=before[-1], certain=False)
+            return change._replace(command=candidates[-1], certain=False)
         return change
 
 
@@ -236,12 +256,15 @@ def _match_change(
     resources = {action.resource for action in actions}
     targets = {action.target for action in actions}
     sources = {action.source for action in actions}
+    # No completed plan has dealt with the change: it came after the last one, or in the same second as that
+    # plan and just before this one, so that their order is unknown.
     unhandled = (
         change.time > timing.settled_at
         or timing.time - ROUNDING_ERROR <= timing.settled_at == change.time
     )
     delay = timing.busy_since - change.time
-    # Only a time stamp in whole seconds can put a plan before its reason.
+    # Only a time stamp in whole seconds (`% 1` is the fraction) can put a plan before its reason. An
+    # attribute or a command is never accepted after the plan.
     if change.time > timing.time and (
         timing.time % 1 or change.kind in (LoggedChangeKind.ATTRIBUTE, LoggedChangeKind.COMMAND)
     ):
@@ -254,25 +277,29 @@ def _match_change(
         return change if unhandled and delay < SHORT_DELAY else None
     if change.kind in (LoggedChangeKind.EXPIRED, LoggedChangeKind.CLEANUP, LoggedChangeKind.JOIN):
         # The plan directly after such a change may only run probes, so a later plan counts too.
-        about = (
+        is_relevant = (
             change.node not in sources
             if change.kind is LoggedChangeKind.JOIN
             else change.names & resources
         )
         return (
             change
-            if change.time >= timing.plan_before_busy and change.node in targets and about
+            if change.time >= timing.plan_before_busy and change.node in targets and is_relevant
             else None
         )
     if change.command and change.kind is LoggedChangeKind.COMMAND:
         named = bool(_command_words(change.command) & (resources | sources | targets))
+        # A command that names an affected resource or node may be three times as old. If it is very recent,
+        # it counts even though a plan was completed after it.
         near = (unhandled and delay < SHORT_DELAY * (3 if named else 1)) or (
             named and delay < SHORT_DELAY / 2
         )
         return change._replace(certain=named) if near else None
+    # Only a node attribute is left, and its name is the only one in the change.
     name = min(change.names)
     if not unhandled or change.node not in sources | targets:
         return None
+    # These are promotion scores, which can only explain a change of roles.
     if name.startswith("master-"):
         verbs = {action.verb for action in actions if action.promotable}
         return change if verbs and verbs <= {"Promote", "Demote"} else None
@@ -290,6 +317,8 @@ def _command_words(command: SudoCommand) -> set[str]:
 def _deduplicate(changes: list[LoggedChange]) -> Iterator[LoggedChange]:
     """Yields each change once. Every node logs the same change, and the DC may also log it as the reason
     for aborting a transition."""
+    # When each change was last yielded, and also when any change of each kind was. An abort has too few
+    # details to be compared, so it is looked up by kind alone, and sorted after the full change.
     latest: dict[object, float] = {}
     ordered = sorted(
         changes, key=lambda change: change.time + (ROUNDING_ERROR if _is_abort(change) else 0)
@@ -334,8 +363,8 @@ def configuration_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
 
 
 def _with_owner(line: NodeEvent, before: Sequence[NodeEvent]) -> NodeEvent:
-    """Returns a line of a CIB difference with the owner of the line before it, if it has no path. That is
-    the case for a setting in a new attribute set."""
+    """Returns a line of a CIB difference with the owner of the line before it, if it has no XPath and thus
+    no `section`. That is the case for a setting in a new attribute set."""
     if line.get("section") or not before:
         return line
     owners = {key: before[-1].get(key) for key in ("owner", "parent")}
@@ -343,11 +372,13 @@ def _with_owner(line: NodeEvent, before: Sequence[NodeEvent]) -> NodeEvent:
 
 
 def _change_of_diff(lines: list[NodeEvent], end: NodeEvent | None) -> Iterator[LoggedChange]:
-    # Settings without a path belong to the element before them, which may be in the status section.
     """Yields the change that the lines of one CIB difference describe, if it affects the configuration.
     `end` is the message that completes the update, if it was logged."""
+    # Lines without an XPath have no `section`. If all lines are like that, they are the settings of a new
+    # element in the status section, and not a change of the configuration.
     if not lines or not any(line.get("section") for line in lines):
         return
+    # For a new resource or constraint, mention only the element, and not each of its settings.
     if any(line.get("new") in _STRUCTURAL_ELEMENTS for line in lines):
         lines = [line for line in lines if line.get("section")]
     lines = [line for line in lines if _describe_diff_line(line)] or lines
@@ -380,7 +411,7 @@ def _setting_name(line: NodeEvent) -> str:
     """Returns the name of the setting in a line of a CIB difference, or an empty string.
 
     If the line has only the ID, the name is taken from that: tools build the ID from the ID of the set and
-    the name."""
+    the name, as in `vip-instance_attributes-nic` or `nodes-1-standby`."""
     if line.get("element") != "nvpair":
         return line.get("name") if line.get("new") in ("", "nvpair") else ""
     name = line.get("id")
@@ -416,16 +447,18 @@ def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
     kinds = ("attribute", "fail-count", "failure-expired", "rechecked", "joined", "aborted")
     for event in merge_events(logs, kinds):
         node, name = event.get("where"), event.get("resource") or event.get("name")
-        about = ((event,), frozenset([name]))
+        events_and_names = ((event,), frozenset([name]))
         if event.kind == "attribute":
             text = f"the attribute {name} of {node} changed from {event.get('old')} to {event.get('value')}"
-            yield LoggedChange(LoggedChangeKind.ATTRIBUTE, event.time, node, text, *about)
+            yield LoggedChange(
+                LoggedChangeKind.ATTRIBUTE, event.time, node, text, *events_and_names
+            )
         elif event.kind == "fail-count" and event.get("value") in ("", "0"):
             text = f"the fail count of '{name}' on {node} was cleared"
-            yield LoggedChange(LoggedChangeKind.CLEANUP, event.time, node, text, *about)
+            yield LoggedChange(LoggedChangeKind.CLEANUP, event.time, node, text, *events_and_names)
         elif event.kind == "failure-expired":
             text = f"the failure-timeout of '{name}' on {node} expired"
-            yield LoggedChange(LoggedChangeKind.EXPIRED, event.time, node, text, *about)
+            yield LoggedChange(LoggedChangeKind.EXPIRED, event.time, node, text, *events_and_names)
         elif event.kind == "rechecked":
             text = "a time-based rule or a failure-timeout took effect"
             yield LoggedChange(

@@ -57,13 +57,22 @@ class FailureEvidence:
         self._commands = [command for command in commands if _is_stop_command(command)]
 
     def agent_error(self, failure: LoggedOperation) -> NodeEvent | None:
-        """Returns the agent's last error message during the failed operation. Other messages are ignored,
-        because agents also log errors when they succeed."""
+        """Returns the agent's last error message during the failed operation. Messages from other times are
+        ignored, because agents also log errors when they succeed."""
+        # If neither the start nor a timeout was logged, the operation is assumed to have taken about 3
+        # seconds.
         began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
+        # `% 1` is the fraction of a second. A time without one may have been rounded down.
         ended = failure.end_time + (_AGENT_LOG_DELAY if failure.end_time % 1 else ROUNDING_ERROR)
         for event in reversed(events_between(self._agent_events, began - ROUNDING_ERROR, ended)):
-            same = (event.node, event.get("resource")) == (failure.node, failure.resource)
-            if same and event.get("action") in ("", failure.task.replace("probe", "monitor")):
+            is_same_resource = (event.node, event.get("resource")) == (
+                failure.node,
+                failure.resource,
+            )
+            if is_same_resource and event.get("action") in (
+                "",
+                failure.task.replace("probe", "monitor"),
+            ):
                 return event
         return None
 
@@ -100,7 +109,8 @@ def _clues_of_events(last: dict[str, NodeEvent], resource: str) -> Iterator[Host
             f"the main process of {event.get('unit')}.service ended "
             f"({event.get('code')}, {event.get('status')})"
         )
-        # The logs do not say which unit a resource manages.
+        # The logs do not say which unit a resource manages, so the name of the unit is looked for in that
+        # of the resource.
         is_resource_unit = event.get("unit").partition("@")[0].lower() in resource.lower()
         yield HostClue(
             event.step(text, decisive=is_resource_unit), text if is_resource_unit else ""
@@ -128,6 +138,7 @@ class _Interruption(NamedTuple):
     earliest: float
     latest: float
     noticed_at: float
+    """When the sign was logged. The next success after this time ends the outage."""
 
 
 class ServiceTimeline:
@@ -140,10 +151,12 @@ class ServiceTimeline:
         devices: Container[str],
     ):
         self.devices = devices
+        """The names of the fence devices, which are not services."""
         actions = [action for plan in plans for action in plan.actions]
         self.promotable = {action.resource for action in actions if action.promotable}
         self.clones = self.promotable | {action.resource for action in actions if action.clone}
         self._successes: dict[tuple[str, str], list[LoggedOperation]] = defaultdict(list)
+        """For each service (see `_service_key`), the operations that show it working, in order of time."""
         for operation in sorted(operations, key=lambda operation: operation.end_time):
             tasks = (
                 ("promote",) if operation.resource in self.promotable else _TASKS_PROVING_SERVICE
@@ -156,6 +169,8 @@ class ServiceTimeline:
     def outages(self, chain: CausalChain) -> tuple[list[Outage], list[str]]:
         """Returns the outages in a chain, and the resources whose recovery only the missing log of the DC
         would show."""
+        # The key is the service and the time of its recovery, so all signs before one recovery make one
+        # outage.
         outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
         has_dc_log, undetermined = any(plan.dc_event for plan in chain.plans), []
         only_fail_count = any(failure.evidence.kind == "fail-count" for failure in chain.failures)
@@ -166,17 +181,21 @@ class ServiceTimeline:
             recovery = next(
                 (success for success in later if not _is_check_before_stop(success, sign)), None
             )
+            # Without the DC's log, the resource may have been recovered on a node whose log is missing too.
+            # So only a recovery within this chain counts, and none if a failure is known only from its fail
+            # count.
             if not has_dc_log and (
                 only_fail_count or not recovery or recovery.end_time > chain.last_activity
             ):
                 undetermined.append(sign.resource)
                 continue
+            # The outage cannot have begun before the last success.
             earliest = max(sign.earliest, successes[index - 1].end_time) if index else sign.earliest
             key = (
                 self._service_key(sign.resource, sign.node),
                 recovery.end_time if recovery else None,
             )
-            old = outages.get(key) or Outage(
+            outage = outages.get(key) or Outage(
                 sign.resource,
                 earliest,
                 sign.latest,
@@ -184,8 +203,11 @@ class ServiceTimeline:
                 sign.node,
                 recovery.node if recovery else "",
             )
-            latest = min(old.latest, sign.latest, key[1] or sign.latest)
-            outages[key] = old._replace(earliest=min(old.earliest, earliest, latest), latest=latest)
+            # `key[1]` is the time of the recovery, if there was one.
+            latest = min(outage.latest, sign.latest, key[1] or sign.latest)
+            outages[key] = outage._replace(
+                earliest=min(outage.earliest, earliest, latest), latest=latest
+            )
         known = {outage.resource for outage in outages.values()}
         return list(outages.values()), [
             name for name in dict.fromkeys(undetermined) if name not in known
@@ -236,19 +258,22 @@ def may_have_hung(failure: LoggedOperation) -> bool:
 
 
 def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
-    # A live migration ends with a stop on the old node.
     """Yields the interruptions that failed operations, stops and demotions show."""
+    # A live migration ends with a stop on the old node, which is no interruption. That stop is recognised
+    # by its resource and its plan.
     migrated = {
         (operation.resource, operation.plan_event and operation.plan_event.time)
         for operation in chain.operations
         if _is_live_migration(operation)
     }
+    # The last failed monitor, until its resource is stopped.
     failing: _Interruption | None = None
     for operation in sorted(
         {*chain.failures, *chain.operations},
         key=lambda operation: (operation.time, not operation.failure),
     ):
         if operation.failure and operation.task == "monitor":
+            # The resource broke between the previous monitor and the start of this one.
             latest = operation.end_time - operation.timeout
             possible_hang = LONG_DELAY if may_have_hung(operation) else 0
             earliest = latest - possible_hang - (operation.interval or LONG_DELAY)
@@ -304,6 +329,8 @@ def _loss_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
     }
     for loss in chain.losses:
         orderly = loss.incident.trigger is Trigger.SHUT_DOWN and loss.fencing_ordered_at is None
+        # The resources that plans took off the node while it was absent, each with the time of the first
+        # such plan.
         displaced = {
             action.resource: plan.time
             for plan in reversed(chain.plans)
@@ -311,11 +338,15 @@ def _loss_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
             if action.source == loss.node and loss.earliest <= plan.time + LONG_DELAY
             if plan.time <= (loss.rejoined_at or plan.time)
         }
+        # Without the DC's log, a resource that started without a stop or failure must have come from the
+        # lost node.
         if not any(plan.dc_event for plan in chain.plans):
             displaced |= {
                 name: start.time for name, start in started.items() if name not in stopped_or_failed
             }
         for resource, noticed in displaced.items():
+            # In an orderly shutdown, `_operation_interruptions` covers the logged stops. Only a resource
+            # that started elsewhere without one is added here.
             if orderly and ((resource, loss.node) in stopped or resource not in started):
                 continue
             # A node that returns before it is fenced keeps its resources.

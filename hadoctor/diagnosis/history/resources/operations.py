@@ -1,7 +1,11 @@
 """Reads the operations of resources, and the scheduler's plans, from the logs.
 
 The executing node and the DC each log a part of an operation, and either log may be missing. A plan is what
-Pacemaker calls a transition."""
+Pacemaker calls a transition.
+
+The kinds of events are defined in facts/logs/history/pacemaker.txt. "initiated" is the request for an
+operation, "result" its outcome, "confirmed" the DC's comparison of that outcome with the expected one, and
+"recalled" the scheduler's reminder of an earlier failure."""
 
 from __future__ import annotations
 
@@ -17,6 +21,7 @@ from hadoctor.facts.logs.events import NodeLog
 TIMED_OUT, NOT_RUNNING = "timed out", "not running"
 _TASKS = ("start", "stop", "monitor", "probe", "promote", "demote", "migrate_to", "migrate_from")
 _SUCCESS_RESULTS = ("ok", "master", "promoted", "ocf_degraded", "service is ")
+"""The beginnings of the results that mean success, in the wordings of various releases."""
 _NORMAL_PROBE_RESULTS = (NOT_RUNNING, "not installed", "invalid parameter")
 """The normal results of a probe on a node that does not run the resource."""
 _RESULT_BY_EXIT_CODE = {
@@ -50,6 +55,7 @@ class LoggedOperation:
     timeout: float = 0.0
     """The timeout in seconds, if the operation timed out and the logs state it."""
     interval: float = 0.0
+    """The interval of a monitor in seconds; 0 if it is not known."""
     fail_count: str = ""
     """The fail count after the operation."""
     plan_event: NodeEvent | None = None
@@ -104,22 +110,29 @@ class _OperationReader:
     def __init__(self) -> None:
         self.operations: list[LoggedOperation] = []
         self.intervals: dict[str, float] = {}
+        """The monitor interval of each resource, in seconds."""
         self._latest: dict[tuple[str, str, str], LoggedOperation] = {}
+        """The latest operation for each resource, task and node."""
         self._plan_events: dict[str, NodeEvent] = {}
+        """For each DC, the line that announced its latest transition."""
         self._running: dict[str, dict[tuple[str, str], LoggedOperation]] = defaultdict(dict)
         """For each DC, the operations that it has started and is waiting for, by resource and node."""
         self._joined_at: dict[str, float] = {}
+        """When each node last started Pacemaker or logged a join."""
 
     def on_calculated(self, event: NodeEvent) -> None:
         self._plan_events[event.node] = event
 
     def on_joined(self, event: NodeEvent) -> None:
+        """Records a join or a start of Pacemaker. If it is that of the logging node itself, the node's
+        earlier transition is forgotten."""
         if event.get("peer") in ("", event.node):
             self._plan_events.pop(event.node, None)
             self._running.pop(event.node, None)
         self._joined_at[event.node] = event.time
 
     def on_lost(self, event: NodeEvent) -> None:
+        """Stops waiting for the operations on a node that the DC has lost."""
         running = self._running[event.node]
         for key in [key for key in running if key[1] == event.get("peer")]:
             del running[key]
@@ -130,6 +143,7 @@ class _OperationReader:
 
     def on_initiated(self, event: NodeEvent) -> None:
         resource, task, node = key = _operation_key(event)
+        # Only the DC's line has the interval. The line of the executing node has none.
         by_dc = bool(event.get("interval"))
         if task not in _TASKS or task == "probe":
             return
@@ -164,6 +178,8 @@ class _OperationReader:
             return
         if task == "probe" and result in _NORMAL_PROBE_RESULTS:
             return
+        # The DC merely confirms "not running", without reporting a mismatch or an exit code. That is the
+        # expected result, not a failure.
         if (
             event.kind == "confirmed"
             and result == NOT_RUNNING
@@ -171,11 +187,14 @@ class _OperationReader:
         ):
             return
         failure = "" if result.startswith(_SUCCESS_RESULTS) and "failed" not in result else result
+        # `expected` is only logged if the result differs from it. A monitor that "succeeds" nevertheless
+        # has found the other role.
         if event.get("expected") and task == "monitor":
             failure = failure or "in the wrong role"
         operation = self._operation_ended_by(event, bool(failure)) or self._add_operation(
             _operation_key(event)
         )
+        # A "result" line has the exact time and outcome, so a confirmation does not replace those.
         if event.kind == "result" or not any(seen.kind == "result" for seen in operation.events):
             operation.ended, operation.failure = event.time, failure
         _add_event(operation, event)
@@ -186,6 +205,8 @@ class _OperationReader:
             return
         operation = self._operation_ended_by(event, failed=True)
         if not operation:
+            # Just after a join, the node logs the old fail counts that it learns from its peers. Those are
+            # not new failures.
             if (
                 _operation_key(event)[1] not in _TASKS
                 or event.time - self._joined_at.get(event.node, 0) < _FAIL_COUNT_SYNC_TIME
@@ -200,6 +221,7 @@ class _OperationReader:
         """Adds the details from a line in which the scheduler repeats an earlier failure."""
         operation = self._latest.get(_operation_key(event))
         if operation and operation.failure and not _has_such_event(operation, event):
+            # "failed" is the placeholder from `on_fail_count`, for a result that was not known.
             if operation.failure == "failed":
                 operation.failure = event.get("result").lower().strip()
             _add_event(operation, event)
@@ -211,8 +233,12 @@ class _OperationReader:
             return None
         if operation.ended is None:
             return operation
-        same = operation.began is not None or failed == bool(operation.failure)
-        return operation if same and event.time - operation.ended <= _SAME_RESULT_WINDOW else None
+        # The operation has already ended, so this may be another node's report of that end. Without a
+        # logged start, the two reports must at least agree on whether it failed.
+        is_same = operation.began is not None or failed == bool(operation.failure)
+        return (
+            operation if is_same and event.time - operation.ended <= _SAME_RESULT_WINDOW else None
+        )
 
     def _add_operation(self, key: tuple[str, str, str]) -> LoggedOperation:
         self._latest[key] = LoggedOperation(*key)
@@ -231,6 +257,8 @@ def _has_such_event(operation: LoggedOperation, event: NodeEvent) -> bool:
     another operation."""
     return any(
         (known.node, known.kind) == (event.node, event.kind)
+        # The DC both requests an operation and may execute it. Those two lines differ in that only one has
+        # the interval.
         and (event.kind != "initiated" or known.get("interval") == event.get("interval"))
         for known in operation.events
     )
@@ -240,6 +268,7 @@ def _add_event(operation: LoggedOperation, event: NodeEvent) -> None:
     """Adds an event to an operation, with the interval, timeout and exit reason that it states."""
     operation.events.append(event)
     operation.interval = operation.interval or _interval_seconds(event)
+    # The timeout is logged like "1m30s", or as a number of milliseconds.
     parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", event.get("timeout"))
     timeout = (
         sum(float(amount) * _SECONDS_PER_UNIT[unit] for amount, unit in parts)
@@ -275,16 +304,21 @@ class SchedulerAction(NamedTuple):
     source: str
     """The node on which the resource runs; empty if it is stopped."""
     target: str
+    """The node on which the resource is to run; empty for a stop or a demotion."""
     due_to: str = ""
     """The reason for the action, in the words of the scheduler."""
     clone: bool = False
+    """Whether the resource is an instance of a clone."""
     role: str = ""
     """The current role of the resource, if the log line states it."""
     event: NodeEvent | None = None
+    """The scheduler's line; None if the action is inferred from an operation."""
     blocked: bool = False
+    """Whether the scheduler marked the action as blocked, so that it is not carried out."""
 
     @property
     def primary(self) -> bool:
+        """Returns whether the resource is the promoted instance of its clone."""
         return self.role in _PRIMARY_ROLES
 
     @property
@@ -317,6 +351,8 @@ def read_plans(
     logs: Sequence[NodeLog], operations: Sequence[LoggedOperation]
 ) -> list[SchedulerPlan]:
     """Returns the plans in order of time, from every node that was the DC or believed that it was."""
+    # All plans by their `id()`; the announced ones by `_plan_key`; and for each node its latest plan, and
+    # the scheduler's lines that precede its next one.
     by_identity: dict[int, SchedulerPlan] = {}
     by_line: dict[tuple[str, float, str], SchedulerPlan] = {}
     latest: dict[str, SchedulerPlan] = {}
@@ -352,11 +388,11 @@ def read_plans(
             )
             by_identity.setdefault(id(plan), plan).operations.append(operation)
     for plan in by_identity.values():
-        listed = {action.resource for action in plan.actions}
+        planned = {action.resource for action in plan.actions}
         plan.actions += [
             _implied_action(operation)
             for operation in plan.operations
-            if operation.resource not in listed
+            if operation.resource not in planned
         ]
     return sorted(by_identity.values(), key=lambda plan: plan.time)
 
@@ -368,6 +404,7 @@ def _plan_key(calculated: NodeEvent) -> tuple[str, float, str]:
 
 def _parse_action(event: NodeEvent) -> SchedulerAction | None:
     """Returns the action in a line of the scheduler, or None if it has no node or is a blocked start."""
+    # `places` is the text in parentheses, with nodes and roles: "Slave -> Master node2".
     words, verb = event.get("places").split(), event.get("verb").capitalize()
     nodes = [word for word in words if word not in (*_ROLES, "->", "-", "blocked")]
     blocked = "blocked" in words or event.get("why").endswith(("blocked", "(blocked)"))

@@ -30,8 +30,8 @@ def steps_of_chain(
         for step in _change_steps(trigger, first=trigger is chain.root)
     ]
     for number, failed in enumerate(chain.failures):
-        first = not number and (failed is chain.root or not chain.losses)
-        steps += _failure_steps(failed, evidence, decisive=first or failed.task == "stop")
+        is_first_cause = not number and (failed is chain.root or not chain.losses)
+        steps += _failure_steps(failed, evidence, decisive=is_first_cause or failed.task == "stop")
     if banned := find_threshold_ban(chain):
         limit = f" of {banned.get('threshold')}" if banned.get("threshold") else ""
         why = f"it reached its migration-threshold{limit}"
@@ -80,11 +80,13 @@ def find_threshold_ban(chain: CausalChain) -> NodeEvent | None:
     }
     for plan in chain.plans:
         for note in plan.notes:
-            # For a clone, the line names the parent.
+            # For a clone, the line names the parent, whose name usually contains that of the primitive:
+            # "db-clone" for "db".
             names = {action.resource for action in plan.actions if action.clone}
             names = {name for name in names if name in note.get("resource")} | {
                 note.get("resource")
             }
+            # The scheduler logs a ban after a failed stop too, but that is left out here.
             if note.kind == "threshold" and {(name, note.get("where")) for name in names} & (
                 failed - failed_stops
             ):
@@ -93,7 +95,8 @@ def find_threshold_ban(chain: CausalChain) -> NodeEvent | None:
 
 
 def _is_recovery_from_loss(chain: CausalChain, plan: SchedulerPlan) -> bool:
-    """Returns whether a plan only recovers the resources of a lost node."""
+    """Returns whether a plan only recovers the resources of a lost node. If a failure or a change began the
+    chain, a plan that also stopped something does more than that."""
     return any(
         action.source == loss.node for loss in chain.losses for action in plan.actions
     ) and not any(
@@ -114,10 +117,13 @@ def _change_steps(change: LoggedChange, *, first: bool) -> Iterator[Step]:
     if change.kind is LoggedChangeKind.CONFIGURATION:
         details = [
             change.tool and f"with {change.tool}",
+            # The logged version is kept without its last number, which a change of the configuration resets
+            # to 0.
             change.version and f"CIB {change.version}.0",
         ]
         text = f"{'that command' if change.command and change.certain else 'someone'} {text}"
         text += f" ({', '.join(filter(None, details))})" if any(details) else ""
+    # Quote the first three lines of the change, and the last one, which names the tool.
     lines = tuple(event.line for event in (*change.events[:-1][:3], change.events[-1]))
     yield Step(
         change.time, change.node or change.events[0].node, "change", text, lines, decisive=True
@@ -131,6 +137,7 @@ def _failure_steps(
     yield from (clue.step for clue in evidence.host_clues(operation))
     text, lines = describe_failure(operation, where=False), [operation.evidence.line]
     agent_message = evidence.agent_error(operation)
+    # 1000000 is Pacemaker's INFINITY, which is no real count.
     if operation.fail_count.isdigit() and 1 < int(operation.fail_count) < 1000000:
         text += f" (fail count {operation.fail_count})"
     # For a resource that was found not running, the agent's log message only says how it noticed that.
@@ -162,6 +169,8 @@ def _success_steps(chain: CausalChain, services: ServiceTimeline) -> Iterator[St
         if operation.succeeded and operation.resource not in services.devices
     ]
     last = {operation.resource: operation for operation in succeeded}
+    # A series is keyed by task, node and plan. Without the DC's log there is no plan, and the time of the
+    # next failure separates the series instead.
     series: dict[tuple[str, str, object], list[LoggedOperation]] = defaultdict(list)
     failures = iter(failure.end_time for failure in chain.failures)
     next_failure = next(failures, None)
@@ -193,6 +202,7 @@ def _success_steps(chain: CausalChain, services: ServiceTimeline) -> Iterator[St
                 task,
                 describe_success(task, names),
                 lines,
+                # The step is decisive if the chain has neither a trigger nor a plan to show.
                 not chain.root and not operations[0].plan_event,
             )
 
@@ -208,6 +218,7 @@ _TASK_NOUNS = {
 }
 _START_VERBS = {"start": "started", "promote": "promoted", "migrate_from": "migrated"}
 _PLAIN_VERBS = {"Recover": "Restart", "Re-promote": "Restart"}
+"""The verbs of the scheduler that are reported as a restart."""
 
 
 def describe_failure(operation: LoggedOperation, *, where: bool = True) -> str:
@@ -247,7 +258,8 @@ def describe_effect(chain: CausalChain, services: ServiceTimeline) -> str:
     for operation in chain.operations:
         succeeded[operation.resource] += [operation] if operation.succeeded else []
     for action in chain.actions:
-        # Move the resource to the end, because the last plan lists the members of a group in their order.
+        # Re-insert the resource so that the dictionary ends up in the order of the last plan, which lists
+        # the members of a group in their order.
         planned[action.resource] = planned.pop(action.resource, [])
         planned[action.resource].append(action)
     by_result: dict[tuple[str, str], list[str]] = defaultdict(list)
@@ -259,6 +271,8 @@ def describe_effect(chain: CausalChain, services: ServiceTimeline) -> str:
         if result and name not in services.devices:
             by_result[result].append(name)
     failed = {failure.resource for failure in chain.failures}
+    # Each result is a verb and a place. Only two are reported: those of failed resources first, then
+    # promotions.
     ranked = sorted(
         by_result,
         key=lambda result: (not failed & {*by_result[result]}, result[0] != "was promoted"),
@@ -291,10 +305,13 @@ def _result_phrase(
     starts = [operation for operation in succeeded if operation.task in _START_VERBS]
     stops = [operation for operation in succeeded if operation.task in ("stop", "demote")]
     moves = [start for start in starts if start.node != source]
-    # The start that follows an intended stop has a reason of its own.
+    # A resource that was told to stop is reported as stopped even if it starts again, as that start has a
+    # reason of its own.
     root = chain.root
     requested = root is None or (isinstance(root, LoggedChange) and "restart" not in root.words)
     intended = requested and actions[0].event and actions[0].verb == "Stop"
+    # Every start failed, and the scheduler's own line shows the last action. So the resource is not running
+    # on a node whose log is missing.
     if (
         not starts
         and actions[-1].event
