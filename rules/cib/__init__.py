@@ -1,5 +1,4 @@
 """Rules that check the CIB as a whole: its syntax, its schema and the cluster properties."""
 
 SCOPE = "pacemaker"
-"""Decides which input these rules check: each Pacemaker configuration."""
 """Decides which input the rules in this folder check: each Pacemaker configuration."""

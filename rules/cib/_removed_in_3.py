@@ -37,6 +37,7 @@ class RemovedSetting(NamedTuple):
     """A setting or element of an older release. All with the same `kind` are reported in one finding."""
 
     kind: str
+    """The name of the setting, or a word for a family of settings, such as `crmd` or `id-ref`."""
     message: str
     at: Span
     effect: str
@@ -76,6 +77,7 @@ def _check_property(
         message = f"'{name}' is called '{new_name}' since Pacemaker 2"
         yield RemovedSetting(name, message, setting.name_at, effect, not translated, rename_fix)
     elif old_option and old_option.name != name:
+        # Pacemaker 2.1 still reads this older name, such as crmd-transition-delay, as `old_option`.
         change = rename(setting, old_option.name)
         yield RemovedSetting(
             "crmd",
@@ -131,6 +133,7 @@ def _meta_attributes(pacemaker: Pacemaker) -> Iterator[Setting]:
 def _check_meta_attribute(setting: Setting) -> Iterator[RemovedSetting]:
     name = setting.name
     variants = rows_of_all_releases(Place.RESOURCE, name)
+    # `until` is the first release without the option, so no release from 3.0 on has it.
     if variants and all(row.until and _PACEMAKER_3_0.since(row.until) for row in variants):
         message = f"obsolete meta attribute '{name}'"
         yield RemovedSetting(name, message, setting.name_at, "Pacemaker 3 drops it", lost=True)

@@ -55,6 +55,7 @@ from hadoctor.phrase import NOT_USED, did_you_mean
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
+# The search for a similar name is skipped for the unknown names after these.
 MAX_SUGGESTIONS = 500
 """The number of unknown names for which a similar known name is searched."""
 DEFAULTS_SECTIONS = {
@@ -67,19 +68,22 @@ command that sets it."""
 
 @rule("PCM002", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    target, refused, unknown_count = effective_target(pacemaker), file.refused(), 0
+    target, is_rejected, unknown_count = effective_target(pacemaker), file.refused(), 0
+    # The sets with Pacemaker's own properties. Agents keep their own data in the other sets.
     pacemaker_sets = {
         id(setting.set)
         for setting in pacemaker.properties.all
         if setting.set.id == BOOTSTRAP_SET_ID or option(Place.PROPERTY, setting.name, target)
     }
-    swallowed: Setting | None = None
+    # A keyword that a stray backslash turned into a property. The settings after it in the same set belong
+    # to the statement that it should have begun, so they are not reported one by one.
+    swallowed_keyword: Setting | None = None
     for setting in pacemaker.properties.all:
         name = setting.name
-        if swallowed is not None and swallowed.set is setting.set:
+        if swallowed_keyword is not None and swallowed_keyword.set is setting.set:
             continue
         if file.notation == "crm" and (backslash := _backslash_before(setting)):
-            swallowed = setting
+            swallowed_keyword = setting
             yield Finding(
                 f"'{name}' is read as a cluster property: the line above ends with a backslash",
                 setting.name_at,
@@ -87,9 +91,10 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                 fix=fix("remove the backslash", Edit(backslash, "")),
             )
             continue
-        if option(Place.PROPERTY, name, target) or refused(setting.span):
+        if option(Place.PROPERTY, name, target) or is_rejected(setting.span):
             continue
         variants = rows_of_all_releases(Place.PROPERTY, name)
+        # Only releases newer than the one that wrote this CIB have the property.
         if (
             variants
             and all(row.since for row in variants)
@@ -116,6 +121,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         elif not in_custom_set and (place := _describe_misplaced(name, file.notation)):
             message, severity = f"'{name}' is not a cluster property but {place}", None
         elif not in_custom_set and "_" not in name:
+            # Names with an underscore are left out, because agents use such names for their data.
             message, severity = f"unknown cluster property '{name}'", Severity.INFO
         else:
             continue

@@ -81,5 +81,5 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
         )
 
 
-def _allowed_words(option: PacemakerOption) -> list[str]:
-    return ["true", "false"] if option.type is OptionType.BOOLEAN else list(option.words)
+def _allowed_words(definition: PacemakerOption) -> list[str]:
+    return ["true", "false"] if definition.type is OptionType.BOOLEAN else list(definition.words)

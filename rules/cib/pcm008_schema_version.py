@@ -35,8 +35,8 @@ from hadoctor.model.cib.load import (
     first_release_with_schema,
     is_outdated_schema,
     may_have_features_of,
+    newest_schema,
 )
-from hadoctor.model.cib.load import newest_schema as newest
 from hadoctor.rule import Findings, rule
 
 
@@ -45,7 +45,7 @@ def schema_version(file: PacemakerFile) -> Findings:
     if file.cib is None:
         return
     target = file.targets.pacemaker
-    newest_schema = newest(target)
+    newest_supported = newest_schema(target)
     schema = file.cib.get("validate-with")
     at = file.cib.place("validate-with")
     rejected = "Pacemaker 3 rejects the CIB"
@@ -63,12 +63,12 @@ def schema_version(file: PacemakerFile) -> Findings:
         yield Finding(f"unknown schema '{schema}'", at, why=rejected)
     elif not may_have_features_of(target, first_release_with_schema(schema)):
         yield Finding(
-            f"schema '{schema}' is too new for Pacemaker {target.words}, which supports '{newest_schema}'",
+            f"schema '{schema}' is too new for Pacemaker {target.words}, which supports '{newest_supported}'",
             at,
         )
     elif is_outdated_schema(schema, target):
         yield Finding(
-            f"outdated schema '{schema}'; Pacemaker {target.words} has '{newest_schema}'",
+            f"outdated schema '{schema}'; Pacemaker {target.words} has '{newest_supported}'",
             at,
             why="'cibadmin --upgrade' converts the CIB permanently",
             severity=Severity.INFO,

@@ -48,6 +48,8 @@ def feature_set_too_new(file: PacemakerFile) -> Findings:
     written, at = file.cib.get("crm_feature_set") or "", file.cib.place("crm_feature_set")
     features = leading_release(written)
     newer_than_known = features > release(NEWEST_FEATURE_SET)
+    # A feature set newer than all known ones is an error only if the user has chosen the target release.
+    # Otherwise the cluster may run a release that hadoctor does not know yet.
     if not may_have_features_of(target, first_release_with_feature_set(features)) or (
         newer_than_known and target.origin == "chosen"
     ):

@@ -38,10 +38,15 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM013", severity=Severity.ERROR)
 def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
-    policy, switch = pacemaker.property("no-quorum-policy"), pacemaker.fencing_enabled_setting
+    policy, fencing_setting = (
+        pacemaker.property("no-quorum-policy"),
+        pacemaker.fencing_enabled_setting,
+    )
     value = (policy.value or "").lower() if policy else ""
     fencing_off_notes = (
-        (Note(switch.at, "fencing is off"),) if switch and pacemaker.fencing is False else ()
+        (Note(fencing_setting.at, "fencing is off"),)
+        if fencing_setting and pacemaker.fencing is False
+        else ()
     )
     definition = option(Place.PROPERTY, "no-quorum-policy", effective_target(pacemaker))
     if policy and value in ("suicide", "fence"):

@@ -108,11 +108,11 @@ def _resources_without_location(pacemaker: Pacemaker) -> Iterator[Resource]:
 
 def _allows_a_node(location: Location) -> bool:
     """Returns whether a location gives a score of 0 or more, or one that depends on the node."""
-    scores = [rule.get("score") for rule in location.rules]
+    scores = [rule_element.get("score") for rule_element in location.rules]
     scores += [resource_set.element.get("score") for resource_set in location.sets]
     scores.append(location.score_text)
     written = [score for score in scores if score is not None]
-    if any(rule.get("score-attribute") for rule in location.rules) or not written:
+    if any(rule_element.get("score-attribute") for rule_element in location.rules) or not written:
         return True
     return any((values.score(score) or 0) >= 0 for score in written)
 
@@ -120,7 +120,8 @@ def _allows_a_node(location: Location) -> bool:
 def _may_match(pattern: str, id_: str) -> bool:
     """Returns whether a pattern matches a resource. A complex pattern counts as a match."""
     simple = re.escape(pattern) == pattern or re.fullmatch(r"[\w.*^$+-]*", pattern, re.ASCII)
-    # The time to match a pattern with several stars can grow exponentially.
+    # The time to match a pattern with several repetitions can grow exponentially with the length of the id,
+    # so such patterns and very long ids are not tried.
     if not simple or pattern.count("*") + pattern.count("+") > 3 or len(id_) > 200:
         return True
     try:

@@ -41,7 +41,7 @@ from hadoctor.rule import Findings, rule
 def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:
-        # Commands run one after the other: the second one changes the value on purpose.
+        # In a shell session, commands run one after the other, so a second value is a deliberate change.
         if is_repeated_name(setting) and file.session is None:
             yield Finding(
                 f"'{setting.name}' is set twice; the crm shell stores the last value,"

@@ -50,10 +50,11 @@ from ._removed_in_3 import RemovedSetting, find_removed_settings
 @rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
-    refused = file.refused()
+    is_rejected = file.refused()
     by_kind: dict[str, list[RemovedSetting]] = {}
     for setting in find_removed_settings(pacemaker, translated=pacemaker.translated):
-        if not refused(setting.at) and (
+        # Only Pacemaker 3.0.2 and later fail to find a list of attributes that is used by `id-ref`.
+        if not is_rejected(setting.at) and (
             setting.kind != "id-ref" or pacemaker.target.since("3.0.2")
         ):
             by_kind.setdefault(setting.kind, []).append(setting)
@@ -76,6 +77,8 @@ def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
 
 
 def _combine_fixes(group: list[RemovedSetting]) -> Fix | None:
+    """Returns one fix with the edits for all settings. Returns None if there are several settings and one
+    of them has no edits."""
     fixes = [setting.fix for setting in group]
     first = fixes[0]
     if first is None or any(fix is None or not fix.edits for fix in fixes):

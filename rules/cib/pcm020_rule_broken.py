@@ -75,7 +75,9 @@ DATE_SPEC_RANGES = {
 IGNORED_FIELDS = {"id", "yearsdays"}
 """`yearsdays` is what the crm shell writes; Pacemaker does not know it."""
 RANGE = re.compile(r"(\d{1,9})(?:-(\d{1,9}))?", re.ASCII)
+"""Matches a valid field of a date_spec: a number, or two with a hyphen."""
 NOT_A_RANGE = re.compile(r"[^0-9\s-]")
+"""Matches a character that no number or range contains."""
 DATE = re.compile(r"\d{4}-\d\d-\d\d(?:[ T]\d\d:\d\d(?::\d\d)?)?", re.ASCII)
 
 
@@ -191,6 +193,7 @@ def _check_date_range(expression: Element) -> Iterator[Finding]:
     start, end = expression.get("start") or "", expression.get("end") or ""
     if not (DATE.fullmatch(start) and DATE.fullmatch(end)):
         return
+    # These dates sort as text. An end that only adds a time to the start is not before it.
     if start.replace("T", " ") > end.replace("T", " ") and not end.startswith(start):
         yield Finding(
             f"the date range starts at '{start}', after its end at '{end}'",
@@ -199,15 +202,15 @@ def _check_date_range(expression: Element) -> Iterator[Finding]:
         )
 
 
-def _check_node_names(rule: Element) -> Iterator[Finding]:
+def _check_node_names(rule_element: Element) -> Iterator[Finding]:
     """Reports a rule that compares `#uname` with several names and always has the same result.
 
     `#uname eq a and #uname eq b` is never true; `#uname ne a or #uname ne b` is always true."""
-    is_or = (rule.get("boolean-op") or "and").lower() == "or"
+    is_or = (rule_element.get("boolean-op") or "and").lower() == "or"
     operation = "ne" if is_or else "eq"
     comparisons = [
         expression
-        for expression in rule.all("expression")
+        for expression in rule_element.all("expression")
         if expression.get("attribute") == "#uname"
         and expression.get("operation") == operation
         and expression.get("value")
@@ -233,8 +236,8 @@ def _check_node_names(rule: Element) -> Iterator[Finding]:
         why="every name differs from at least one of them; 'and' was probably meant"
         if is_or
         else "a node has only one name; 'or' was probably meant",
-        fix=fix(f"use '{meant_op}'", set_value(rule, "boolean-op", meant_op))
-        if len(rule.children) == 2
+        fix=fix(f"use '{meant_op}'", set_value(rule_element, "boolean-op", meant_op))
+        if len(rule_element.children) == 2
         else None,
     )
 

@@ -50,19 +50,25 @@ def deprecated_option(pacemaker: Pacemaker) -> Findings:
     new_names: list[tuple[Setting, PacemakerOption]] = []
     for setting in pacemaker.properties.all:
         definition = option(Place.PROPERTY, setting.name, target)
-        future = next(
+        renamed_option = next(
             (row for row in rows_of_all_releases(Place.PROPERTY, setting.name) if row.renamed), None
         )
-        if definition is None and future and future.name == setting.name:
-            if target.pinned or (dc_release(pacemaker) or target.release) < release(future.renamed):
-                new_names.append((setting, future))
+        if definition is None and renamed_option and renamed_option.name == setting.name:
+            # The target does not know the new name yet. Unless the target is pinned, the release of the DC
+            # decides, if the CIB names it.
+            if target.pinned or (dc_release(pacemaker) or target.release) < release(
+                renamed_option.renamed
+            ):
+                new_names.append((setting, renamed_option))
         elif definition and definition.name != setting.name and definition.renamed:
+            # The property has its old name, which is right for a cluster from before the renaming.
             if not is_written_before(pacemaker, definition.renamed):
                 old_names.append((setting, definition))
         elif (
             definition
             and definition.deprecated_for(target)
             and _differs_from_true(setting)
+            # PCM019 reports the options that a known release has removed.
             and not definition.until
         ):
             yield _deprecation_finding(setting, definition)
@@ -106,8 +112,9 @@ def _check_new_names(
 
 
 def _differs_from_true(setting: Setting) -> bool:
-    """Returns whether dropping the property would change anything. Like Pacemaker, the rule does not report
-    a value of true."""
+    """Returns whether the value is anything but true. Later releases behave as if a deprecated property
+    were true, so removing one that is true changes nothing. Pacemaker does not warn about that value
+    either."""
     value = boolean(setting.value or "")
     return value is False or value is None
 

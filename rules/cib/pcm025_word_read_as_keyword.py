@@ -38,6 +38,7 @@ KEYWORDS = {
     "meta_attributes": ("meta", "op_meta"),
     "utilization": ("utilization",),
 }
+"""The keywords of the crm shell that begin a list of attributes, by the tag of that list in the CIB."""
 
 
 @rule("PCM025", severity=Severity.WARNING, reach=Reach.STATEMENT)
@@ -46,6 +47,7 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         return
     for element in pacemaker.elements:
         keywords = KEYWORDS.get(element.tag)
+        # An element with a negative offset has no place in the text.
         if keywords is None or element.start < 0:
             continue
         word = element.span.text.partition(" ")[0]
@@ -53,6 +55,7 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         if lower in keywords or not lower.startswith(keywords):
             continue
         keyword = next(keyword for keyword in keywords if lower.startswith(keyword))
+        # A list without a keyword begins with its first pair. The word is then the name of that pair.
         is_first_pair = any(child.start == element.start for child in element.children)
         if not is_first_pair:
             dropped = word[len(keyword) :]

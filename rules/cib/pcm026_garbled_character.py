@@ -46,9 +46,12 @@ from hadoctor.source import Span
 SKIPPED_ATTRIBUTES = ("id", "description")
 """Attributes in which the crm shell rejects special characters, or that no program reads."""
 CHARACTER_REFERENCE = re.compile(r"&#(\d{3,7});")
+"""Matches an XML character reference such as `&#228;`."""
 CONTROL_CHARACTERS = {"\t": ("a tab", "spaces"), "\x7f": ("the control character DEL", "'\\177'")}
+"""For each character that the crm shell changes: its name, and what the shell stores instead."""
 
 
+# The rule covers itself, so that the text report folds its findings in one file into one.
 @rule("PCM026", severity=Severity.WARNING, covers=("PCM026",), reach=Reach.STATEMENT)
 def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     if not _may_be_garbled(file.source.data):
@@ -77,6 +80,7 @@ def _may_be_garbled(data: bytes) -> bool:
 def _describe_garbling(written: str, stored: str, notation: str) -> str:
     """Returns a message that says how the value is garbled, or an empty string if it is intact."""
     reference = CHARACTER_REFERENCE.search(stored)
+    # The number is a Unicode code point outside ASCII.
     if reference and 127 < int(reference[1]) <= 0x10FFFF:
         character = chr(int(reference[1]))
         if notation == "crm" and character in written:

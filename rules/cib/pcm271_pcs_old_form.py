@@ -47,11 +47,13 @@ if TYPE_CHECKING:
 @rule("PCM271", severity=Severity.ERROR, since="0.2", reach=Reach.PLACES)
 def pcs_old_form(file: PacemakerFile) -> Findings:
     pcs = file.targets.pcs
+    # The origin `file` means that the release of pcs was inferred from these very commands.
     if file.old_forms and pcs.origin == "file":
         yield _old_release_finding(pcs, file.old_forms)
         return
     for old_form in file.old_forms:
         title = f"write '{old_form.instead}'"
+        # The text of an edit has one character for each byte of the file.
         edit = Edit(old_form.at, old_form.replacement.encode().decode("latin-1"))
         yield Finding(
             f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.instead}'",

@@ -50,6 +50,7 @@ PORT_RISKS = {
         "anyone with the hacluster password becomes root on all nodes: open the port only to known hosts",
     ),
 }
+"""For each attribute of <cib> that opens a port: the severity, the weakness, and its consequence."""
 
 
 @rule("SEC016", severity=Severity.WARNING)

@@ -74,6 +74,7 @@ def diskless_sbd_quorum(
     if fence_devices(pacemaker) or (isinstance(sbd, SbdFile) and sbd.sbd.devices):
         return
     node_count = len(corosync.nodes)
+    # Only an even number of nodes without a quorum device can split into equal halves.
     if not votes.counted or votes.device or node_count % 2 or node_count == 0:
         return
     two_node = corosync.entry("quorum.two_node")

@@ -54,13 +54,15 @@ from hadoctor.rule import Findings, rule
 @rule("QUO005", severity=Severity.ERROR, covers=("FEN001",), deliberate=True)
 def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
-    switch = pacemaker.fencing_enabled_setting
-    if not (votes.counted and votes.two_node_in_force and votes.nodes == 2 and entry and switch):
+    fencing_setting = pacemaker.fencing_enabled_setting
+    if not (
+        votes.counted and votes.two_node_in_force and votes.nodes == 2 and entry and fencing_setting
+    ):
         return
     if pacemaker.fencing is False:
         yield Finding(
-            f"two_node without fencing ({switch.name} '{switch.value}')",
-            switch.at,
+            f"two_node without fencing ({fencing_setting.name} '{fencing_setting.value}')",
+            fencing_setting.at,
             notes=(Note(entry.span, "two_node is on"),),
             why="after a network split both nodes keep quorum and run all resources",
             fix=guided("set up a fence device and turn fencing on"),

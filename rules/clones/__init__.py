@@ -1,5 +1,4 @@
 """Rules that check clones and the resources that depend on their roles."""
 
 SCOPE = "pacemaker"
-"""Decides which input these rules check: each Pacemaker configuration."""
 """Decides which input the rules in this folder check: each Pacemaker configuration."""

@@ -20,32 +20,34 @@ def tied_to_role(
 def _role_colocations(
     pacemaker: Pacemaker,
 ) -> tuple[dict[Resource, Resource], set[tuple[Resource, Resource, str]]]:
-    """Returns the representative of each resource, and a (representative, clone, role) for each colocation
-    with a role of a promotable clone."""
-    ties = pacemaker.once(colocation_pairs)
-    representatives = _representatives(ties)
+    """Returns the representative of each resource (see `_representatives`), and a (representative, clone,
+    role) for each colocation with a role of a promotable clone."""
+    pairs = pacemaker.once(colocation_pairs)
+    representatives = _representatives(pairs)
     tied = set()
-    for tie in ties:
+    for pair in pairs:
         for resource, clone, role in (
-            (tie.follower, tie.leader, tie.as_leader.role),
-            (tie.leader, tie.follower, tie.as_follower.role),
+            (pair.follower, pair.leader, pair.as_leader.role),
+            (pair.leader, pair.follower, pair.as_follower.role),
         ):
             if clone.promotable and role:
-                role_name = "unpromoted" if tie.score < 0 and is_promoted(role) else role.lower()
+                # To avoid the promoted instance counts as a colocation with the unpromoted role.
+                role_name = "unpromoted" if pair.score < 0 and is_promoted(role) else role.lower()
                 tied.add((representatives.get(resource.top, resource.top), clone.top, role_name))
     return representatives, tied
 
 
-def _representatives(ties: tuple[ConstraintPair, ...]) -> dict[Resource, Resource]:
+def _representatives(pairs: tuple[ConstraintPair, ...]) -> dict[Resource, Resource]:
     """Maps all resources that are colocated with each other to one of them. Clones are left out."""
     neighbours: dict[Resource, list[Resource]] = {}
-    for tie in ties:
-        if tie.score > 0 and not tie.follower.clone and not tie.leader.clone:
-            neighbours.setdefault(tie.follower.top, []).append(tie.leader.top)
-            neighbours.setdefault(tie.leader.top, []).append(tie.follower.top)
+    for pair in pairs:
+        if pair.score > 0 and not pair.follower.clone and not pair.leader.clone:
+            neighbours.setdefault(pair.follower.top, []).append(pair.leader.top)
+            neighbours.setdefault(pair.leader.top, []).append(pair.follower.top)
     representatives: dict[Resource, Resource] = {}
     for representative in neighbours:
         todo = [representative]
+        # The loop also visits the resources that it appends to `todo`.
         for resource in todo:
             if resource not in representatives:
                 representatives[resource] = representative

@@ -50,9 +50,9 @@ from ._roles import tied_to_role
 def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
         return
-    for tie in pacemaker.once(colocation_pairs):
-        follower, clone = tie.follower, tie.leader.top
-        if tie.score <= 0 or follower.clone or not _has_one_primary(clone):
+    for pair in pacemaker.once(colocation_pairs):
+        follower, clone = pair.follower, pair.leader.top
+        if pair.score <= 0 or follower.clone or not _has_one_primary(clone):
             continue
         if tied_to_role(
             pacemaker, follower, clone, (*PROMOTED_ROLES, *UNPROMOTED_ROLES)
@@ -60,9 +60,9 @@ def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
             continue
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",
-            tie.as_leader.at,
+            pair.as_leader.at,
             why="it can run on a secondary, and does not follow a takeover",
-            fix=fix(f"use the role Promoted for '{tie.leader.id}'"),
+            fix=fix(f"use the role Promoted for '{pair.leader.id}'"),
         )
 
 

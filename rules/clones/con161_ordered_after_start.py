@@ -68,24 +68,27 @@ def ordered_after_start(pacemaker: Pacemaker) -> Findings:
 
 
 def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
-    for tie in pacemaker.once(order_pairs):
-        follower, clone = tie.follower, tie.leader.top
-        if tie.actions != ("start", "start") or follower.clone or not clone.promotable:
+    for pair in pacemaker.once(order_pairs):
+        follower, clone = pair.follower, pair.leader.top
+        if pair.actions != ("start", "start") or follower.clone or not clone.promotable:
             continue
+        # A tool of the agent's vendor writes these constraints, so they are not the administrator's
+        # mistake.
         if any(primitive.traits.generated for primitive in clone.primitives()):
             continue
         if tied_to_role(pacemaker, follower, clone, PROMOTED_ROLES) and _is_unordered(
             pacemaker, follower, clone
         ):
-            # Without an action of its own, the second resource would inherit `promote`.
+            # The action of the second resource defaults to that of the first. So the edit is only right if
+            # the second one names its action; otherwise it would become `promote` too.
             edit = (
-                set_value(tie.constraint.element, "first-action", "promote")
-                if tie.as_follower.role
+                set_value(pair.constraint.element, "first-action", "promote")
+                if pair.as_follower.role
                 else None
             )
             yield Finding(
                 f"'{follower.id}' waits for the start of '{clone.id}', not for its promotion",
-                tie.as_leader.at,
+                pair.as_leader.at,
                 why="it can start before there is a primary on its node",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
             )
@@ -93,22 +96,24 @@ def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
 
 def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
     # Any order between the two shows that the administrator has considered it.
-    handled = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(order_pairs)}
+    handled = {
+        frozenset((pair.follower.top, pair.leader.top)) for pair in pacemaker.once(order_pairs)
+    }
     stack = StorageStack(pacemaker)
-    for tie in pacemaker.once(colocation_pairs):
-        follower, clone = tie.follower.top, tie.leader.top
-        if tie.score != INFINITY or not is_promoted(tie.as_leader.role) or not clone.promotable:
+    for pair in pacemaker.once(colocation_pairs):
+        follower, clone = pair.follower.top, pair.leader.top
+        if pair.score != INFINITY or not is_promoted(pair.as_leader.role) or not clone.promotable:
             continue
         if follower.clone or frozenset((follower, clone)) in handled:
             continue
-        if pacemaker.whole and stack.disk_dependency(tie.follower, clone, promoted=True):
+        if pacemaker.whole and stack.disk_dependency(pair.follower, clone, promoted=True):
             continue  # CON006 reports this.
         if _needs_order(follower, clone) and _is_unordered(pacemaker, follower, clone):
             handled.add(frozenset((follower, clone)))
             yield Finding(
                 f"'{follower.id}' runs with the promoted instance of '{clone.id}',"
                 " but does not wait for the promotion",
-                tie.constraint.span,
+                pair.constraint.span,
                 why="it can start before there is a primary on its node",
                 fix=fix(
                     f"add an order constraint: promote '{clone.id}', then start '{follower.id}'"
@@ -119,8 +124,8 @@ def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
 def _needs_order(resource: Resource, clone: Resource) -> bool:
     """Returns whether the resource has to wait for the promotion of the clone.
 
-    An IP address need not wait for DRBD, which does not serve its clients. The service that does has its
-    own order constraint."""
+    An IP address need not wait for DRBD, because clients do not connect to DRBD. They connect to a service
+    on top of it, which has its own order constraint."""
     primitives = list(clone.primitives())
     if any(primitive.traits.unordered or primitive.traits.generated for primitive in primitives):
         return False
@@ -131,6 +136,7 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
 def _is_unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
     """Returns whether the resource starts neither after the promotion nor, on purpose, before it."""
     graph = pacemaker.once(ConstraintGraphs).all_orders
+    # In the graph, `promote.` is the end of a promotion and `start>` is the beginning of a start.
     promotion = [(part.id, "promote.") for part in clone.walk()]
     start = [(part.id, "start>") for part in resource.walk()]
     return graph.reaches(promotion, start) is False and graph.reaches(start, promotion) is False

@@ -43,14 +43,15 @@ from hadoctor.thing import resources
 @rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def clone_refused_by_agent(pacemaker: EachResource) -> Findings:
     for service in pacemaker.services if pacemaker.sure else ():
-        clone, agent = service.clone, service.facts
-        if clone is None or agent is None or is_agent(service, "ocf:linbit:drbd"):
+        clone, metadata = service.clone, service.facts
+        # RES026 checks the clones of DRBD.
+        if clone is None or metadata is None or is_agent(service, "ocf:linbit:drbd"):
             continue
         for need, setting, value in unmet_requirements(pacemaker, service):
             name = setting.name if setting else need.name
             actual = f"not '{setting.value}'" if setting else f"but it defaults to {value}"
             yield Finding(
-                f"'{clone.id}': {agent.label} requires {name}={need.values[0]}, {actual}",
+                f"'{clone.id}': {metadata.label} requires {name}={need.values[0]}, {actual}",
                 setting.at if setting else clone.id_at,
                 why="the agent refuses to run",
                 fix=set_meta(clone, name, need.values[0]),

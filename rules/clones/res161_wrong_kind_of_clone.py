@@ -75,14 +75,17 @@ def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
 
 
 def _cannot_be_promoted(resource: Resource) -> bool:
-    agent = resource.facts
-    return agent is not None and not agent.is_presumed_copy and not agent.promotable
+    metadata = resource.facts
+    return metadata is not None and not metadata.is_presumed_copy and not metadata.promotable
 
 
 def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:
+    # The kind of clone that the agent requires: `clone`, `promotable clone`, or empty for none.
     kind = resource.traits.runs_as
+    # RES026 checks the clones of DRBD.
     if not kind or is_agent(resource, "ocf:linbit:drbd"):
         return False
     if resource.clone is None:
+        # In an incomplete configuration, the clone may be in the part that is missing.
         return pacemaker.whole
     return kind == "promotable clone" and resource.promotable is False

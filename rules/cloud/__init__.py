@@ -1,5 +1,4 @@
 """Rules that check the settings that cloud platforms require."""
 
 SCOPE = "cloud"
-"""Decides which input these rules check: the configurations of a cluster on a known cloud platform."""
 """Decides which input the rules in this folder check: each cluster on a known cloud platform."""

@@ -57,6 +57,7 @@ def token_too_low_for_platform(corosync: Corosync, platform: Platform) -> Findin
     entry, token = corosync.entry("totem.token"), corosync.timers.token
     if token < platform.token:
         consensus = (
+            # consensus must be at least 1.2 times the token timeout.
             f" and consensus: {platform.token * 6 // 5}"
             if corosync.entry("totem.consensus")
             else ""

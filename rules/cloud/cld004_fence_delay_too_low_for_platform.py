@@ -70,7 +70,8 @@ def fence_delay_too_low_for_platform(
         if device.may_delay
     ]
     longest = max(delays_ms, default=0)
-    # A delay of 0 here means that it differs by node or depends on a rule.
+    # A 0 in `delays_ms` stands for a delay that differs by node or depends on a rule. Its length is
+    # unknown, so nothing is reported.
     if all(delays_ms) and longest < 1000 * platform.fence_delay:
         actual = (
             f"a fence delay of {format_milliseconds(longest)}" if delays_ms else "no fence delay"

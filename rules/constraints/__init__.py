@@ -1,5 +1,4 @@
 """Rules that check location, colocation and order constraints."""
 
 SCOPE = "pacemaker"
-"""Decides which input these rules check: each Pacemaker configuration."""
 """Decides which input the rules in this folder check: each Pacemaker configuration."""

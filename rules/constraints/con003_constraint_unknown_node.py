@@ -62,18 +62,20 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         name = element.get(attribute) or ""
         if name and not nodes.has(name):
             unknown_nodes.setdefault(name, []).append((element, attribute, ban))
-    for name, places in unknown_nodes.items():
-        element, attribute, _ = places[0]
-        only_bans = all(ban for _, _, ban in places)
+    for name, references in unknown_nodes.items():
+        element, attribute, _ = references[0]
+        only_bans = all(ban for _, _, ban in references)
         meant = nodes.near(name)
 
         yield Finding(
             f"constraint with unknown node '{name}'{did_you_mean(meant)}",
             element.place(attribute),
-            tuple(Note(other.place(key), "and here") for other, key, _ in places[1:]),
+            tuple(Note(referrer.place(key), "and here") for referrer, key, _ in references[1:]),
             why="the constraint has no effect",
             severity=Severity.INFO if only_bans and not meant else None,
-            fix=_rename_fix(meant, [set_value(other, key, meant) for other, key, _ in places])
+            fix=_rename_fix(
+                meant, [set_value(referrer, key, meant) for referrer, key, _ in references]
+            )
             if meant
             else None,
         )

@@ -62,6 +62,7 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
 
     def is_banned_everywhere(resource: Resource) -> bool:
         primitive = resource if resource.kind == "primitive" else None
+        # The connection to a remote node can run only on a cluster node.
         possible_nodes = (
             nodes.members if primitive is not None and is_connection(primitive) else nodes.all
         )

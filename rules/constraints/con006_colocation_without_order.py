@@ -60,6 +60,8 @@ from hadoctor.rule import Findings, rule
 def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
+    # In both loops, `upper` is the resource that may need a disk, and `lower` the one that may provide it.
+    # The searches in the graphs return None if they take too long, which is not reported.
     stack, graphs = StorageStack(pacemaker), pacemaker.once(ConstraintGraphs)
     checked: set[tuple[str, str]] = set()
     for colocation in pacemaker.colocations:

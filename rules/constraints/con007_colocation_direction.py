@@ -60,6 +60,8 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
         dependent, primary = colocation.dependent, colocation.primary
         if colocation.score != INFINITY or dependent is None or primary is None:
             continue
+        # `lower` may provide a disk and `upper` may need it. So `upper` should follow `lower`, not the
+        # reverse.
         for lower in member_resources(pacemaker, dependent):
             for upper in member_resources(pacemaker, primary):
                 user_and_disk = stack.disk_dependency(

@@ -51,6 +51,8 @@ WHY_BY_KIND = {
     "Mandatory": "the sign is ignored: any score except 0 means Mandatory",
     "": "Pacemaker warns about scores from 2.1.10 on",
 }
+"""The explanation of a finding, by the unexpected kind that a score results in. The empty key is for a
+score that results in the expected kind."""
 
 
 @rule("CON009", severity=Severity.WARNING)
@@ -59,6 +61,7 @@ def order_attributes(pacemaker: Pacemaker) -> Findings:
     for order in pacemaker.orders:
         score, at = _written_score(order)
         if score is not None and at is not None:
+            # A score of 0 makes an order optional.
             is_zero, is_negative = order.mode == "Optional", score.startswith("-")
             if (is_zero and order.symmetrical) or (is_negative and not is_zero):
                 by_kind.setdefault(order.mode, []).append((order, at))
@@ -108,6 +111,7 @@ def _written_score(order: Order) -> tuple[str | None, Span | None]:
     if kind is None or not kind.written:
         return None, None
     at = element.place("kind")
+    # If the written text is not the kind itself, it is the score that the parser has turned into the kind.
     return (at.text, at) if at.text.lower() != kind.text.lower() else (None, None)
 
 

@@ -43,6 +43,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON010", severity=Severity.WARNING)
 def discovery_limited(pacemaker: Pacemaker) -> Findings:
+    # For each resource, the number of its `exclusive` locations that are not bans.
     allowed_counts: dict[str, int] = {}
     for location in pacemaker.locations:
         if (location.element.get("resource-discovery") or "") == "exclusive":

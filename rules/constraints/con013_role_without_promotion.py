@@ -90,6 +90,7 @@ def _expected_roles(constraint: Constraint) -> Iterator[tuple[ConstraintMember, 
     first = constraint.first if isinstance(constraint, Order) else None
     for member in constraint.members():
         expected, at = (member.role or "").lower(), member.role_at
+        # In an order, the action of the second resource defaults to that of the first.
         if not expected and member.attribute == "then" and first is not None:
             expected, at = (first.role or "").lower(), member.at
         yield member, expected, at
@@ -124,6 +125,7 @@ def _describe_effect(constraint: Constraint, member: ConstraintMember, action: s
 def _start_action_fix(constraint: Constraint, member: ConstraintMember) -> Fix:
     title = f"use the action start for '{member.name}'"
     source = constraint.element.source
+    # XML gets an attribute; in crm syntax the action follows the name of the resource.
     if source.text.startswith("<", max(constraint.element.start, 0)):
         return fix(title, add_attribute(constraint.element, "then-action", "start"))
     at = member.at

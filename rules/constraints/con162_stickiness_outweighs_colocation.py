@@ -50,34 +50,37 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON162", severity=Severity.WARNING)
 def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
+    # Only a finite score other than 0 can be outweighed.
     if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):
         return
-    ties = pacemaker.once(colocation_pairs)
+    pairs = pacemaker.once(colocation_pairs)
     totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}
-    mandatory_followers = {tie.follower.top for tie in ties if tie.score == INFINITY}
+    mandatory_followers = {pair.follower.top for pair in pairs if pair.score == INFINITY}
     seen = set()
-    for tie in ties:
-        follower, leader, score = tie.follower.top, tie.leader.top, abs(tie.score)
+    for pair in pairs:
+        follower, leader, score = pair.follower.top, pair.leader.top, abs(pair.score)
         total = totals[follower]
         if (
             follower.clone
             or follower in mandatory_followers
             or not 0 < score < total
-            or tie.constraint in seen
+            or pair.constraint in seen
         ):
             continue
+        # Pacemaker adds the follower's stickiness, times score / INFINITY, to the leader's score for that
+        # node. If that exceeds the leader's own stickiness, the leader moves.
         if not leader.clone and totals[leader] * INFINITY < total * score:
             continue  # The other resource moves instead.
-        seen.add(tie.constraint)
+        seen.add(pair.constraint)
         total_text = "INFINITY" if total == INFINITY else str(total)
         sum_remark = (
             f" (the sum of {len(follower.children)} members)" if follower.children[1:] else ""
         )
         yield Finding(
-            f"stickiness {total_text} of '{follower.id}'{sum_remark} outweighs the colocation score {tie.score}",
-            tie.constraint.element.place("score"),
+            f"stickiness {total_text} of '{follower.id}'{sum_remark} outweighs the colocation score {pair.score}",
+            pair.constraint.element.place("score"),
             why=f"it stays behind when '{leader.id}' moves"
-            if tie.score > 0
+            if pair.score > 0
             else f"once it shares a node with '{leader.id}', it stays there",
             severity=Severity.INFO if total == INFINITY else None,
             fix=fix(f"lower the stickiness of '{follower.id}' to less than {score} in total"),

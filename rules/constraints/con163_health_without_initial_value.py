@@ -65,6 +65,8 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
                 or name.removeprefix("#health-") in pacemaker.resources
             ):
                 continue
+            # An expression on the same attribute, such as `defined`, can keep the rule from the nodes
+            # without it.
             guarded = any(expression.get("attribute") == name for expression in rule_element.walk())
             nodes = [node.name for node in pacemaker.members if name not in node.attributes]
             if guarded or not nodes or name in transient_attribute_names(file):

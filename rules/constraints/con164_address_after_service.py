@@ -105,6 +105,7 @@ def _services_with_addresses(
     for service in pacemaker.services:
         for setting in () if is_address(service) else service.own_params.all:
             text = setting_text(setting)
+            # An IPv4 address has three dots.
             if text.count(".") >= 3 and re.search(LISTEN_PATTERN, f"{setting.name} {text}"):
                 yield from (
                     (service, by_ip[word]) for word in re.findall(r"[0-9.]+", text) if word in by_ip

@@ -102,6 +102,7 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
             name, sorted(defined | named | {pattern for pattern in patterns if "*" not in pattern})
         )
         is_ban = (rule_element.get("score") or "").startswith("-")
+        # An administrator may set such an attribute by hand, to ban the resource for a while.
         is_manual_switch = is_ban and expression.get("operation") in ("eq", "defined")
         yield Finding(
             f"a rule uses the node attribute '{name}', but nothing sets it{did_you_mean(meant)}",
@@ -126,6 +127,7 @@ def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
     """Yields shell patterns for the node attributes that the agent of the resource sets."""
     for pattern in resource.traits.sets:
         params = {param.name: setting_text(param) for param in resource.own_params}
+        # The pattern has placeholders for the id and the parameters. One without a value matches anything.
         yield pattern.format_map(defaultdict(lambda: "*", params, id=resource.id))
 
 

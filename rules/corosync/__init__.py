@@ -1,5 +1,4 @@
 """Rules that check the syntax, sections and keys of corosync.conf."""
 
 SCOPE = "corosync"
-"""Decides which input these rules check: each corosync.conf, and each file in uidgid.d."""
 """Decides which input the rules in this folder check: each corosync.conf."""

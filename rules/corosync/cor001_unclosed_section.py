@@ -74,7 +74,8 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
         for place in outline(corosync.document)
         if isinstance(place.node, Section)
     }
-    # For corosync, a name of invisible characters is still a name.
+    # The lines of the sections without a name. `head` below is also empty for a name of invisible
+    # characters, which corosync accepts, so only the parser's problems tell the two apart.
     kind = SyntaxProblemKind.NO_SECTION_NAME
     nameless = {problem.at.line for problem in corosync.document.problems if problem.kind is kind}
     if find_template_tag(corosync.source.text):
@@ -87,6 +88,7 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
             if problem.at.line in nameless and corosync.target.since("3.0"):
                 continue  # COR036 reports the missing name, which has to be fixed first.
             message = "a section without a name is not closed"
+        # A `key: value` line with a brace in its value, which corosync reads as the start of a section.
         elif colon and name != head.rstrip(":"):
             shown = name if is_secret_key(name) else problem.at.text
             message = f"the '{{' in '{shown}' opens a section that is not closed"
@@ -133,6 +135,7 @@ def _closing_fix(problem: Problem) -> Fix:
     file."""
     source = problem.at.source
     line_start = source.line_starts[problem.at.line - 1]
+    # The new brace gets the indentation of the section's first line, up to 80 characters.
     indent = source.text[line_start : min(problem.at.start, line_start + 80)]
     if indent.strip(" \t"):
         indent = ""

@@ -66,6 +66,7 @@ from hadoctor.source import Span
 from hadoctor.syntax.tree import Pair, Problem, SyntaxProblemKind
 
 _KEY = re.compile(r"[\w.-]+[ \t]*:")
+"""Matches a key with its colon."""
 
 
 @rule("COR002", severity=Severity.ERROR, reach=Reach.STATEMENT)
@@ -154,6 +155,7 @@ def _brace_in_value_finding(pair: Pair, nesting_sure: bool) -> Finding:
 
 
 def _outer_indent(pair: Pair) -> str:
+    """Returns the indentation of the pair less one level: a tab or four spaces."""
     indent = pair.source.text[pair.start : pair.key_start]
     return indent[:-1] if indent.endswith("\t") else indent[:-4]
 
@@ -169,6 +171,7 @@ def _split_after_opening(problem: Problem) -> tuple[Edit, ...]:
     closes = not is_comment and body.endswith("}")
     body = body[:-1].rstrip(" \t") if closes else body
     is_single = is_comment or not body or (len(_KEY.findall(body)) == 1 and bool(_KEY.match(body)))
+    # There is no edit if the section has no name, or the text has several keys or further braces.
     if not name.strip() or not is_single or (not is_comment and ("{" in body or "}" in body)):
         return ()
     brace = source.text.rindex("{", 0, problem.at.start) + 1

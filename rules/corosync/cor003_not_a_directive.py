@@ -61,6 +61,8 @@ from hadoctor.syntax.tree import Junk, Section, SyntaxProblemKind
 _KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"
 _KEY_SPACE_VALUE = r"([\w.-]+)([ \t]+)(.+)"
 _PROMPT = r"\[?[\w.-]+@[\w.-]+[^$#%]*[$#%]|[$%>] |(sudo|cat|vim?|nano|systemctl|corosync\S*|EOF)\b"
+"""Matches the start of a pasted shell line: a prompt such as `[root@n1 ~]#` or `$ `, or a common
+command."""
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
 
 
@@ -112,6 +114,7 @@ def _classify_line(corosync: CorosyncFile, place: TreePosition, line: Junk) -> L
     ).strip():
         edit = Edit(source.span(at.start, at.start + len(sign)), "#")
         return LineFault("comment", f"comments start with #, not {sign}", at, edit, "change to #")
+    # The next line is a `{` without a name, so this line is the name of that section.
     if isinstance(below, Section) and below.name_start == below.name_end:
         brace = below.start + source.text[below.start : below.end].index("{")
         edit = Edit(source.span(at.end, brace), " ")

@@ -83,6 +83,7 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
         if start is None or (place.path and not is_known_section(corosync.schema, place.path)):
             continue
         blocks = refused.get(pair.start)
+        # The span of the comment, without the blanks before it.
         at = pair.value_span._replace(
             start=pair.value_start + len(pair.value) - len(pair.value[start:].lstrip(" \t"))
         )

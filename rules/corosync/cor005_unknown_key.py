@@ -111,6 +111,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
                 siblings[id(place.around)] = {
                     child.key for child in children if isinstance(child, Pair)
                 }
+            # The second item of a diagnosis is the key that was probably meant.
             meant_is_set = diagnosis[1] in siblings[id(place.around)]
             fault = _make_fault(place, pair, *diagnosis, meant_is_set)
             if fault and diagnosis[1] == "bindnetaddr" and corosync.nodes:
@@ -128,7 +129,8 @@ def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str 
     )
     if dotted_option:
         message = f"{key} has no effect: a number must be set inside its section"
-        # corosync does read a text value that is written with a dotted key.
+        # corosync does read a text value that is written with a dotted key, so only numbers are reported.
+        # They are the options that have bounds.
         return (message, None) if dotted_option.kind.bounds else None
     if release_remark := describe_supporting_releases(f"{section}.{key}", corosync.target):
         return f"{key} {release_remark}", None

@@ -67,6 +67,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
         ", …" if len(missing) > 3 else ""
     )
     blocks = Blocks.LOAD if knet and _is_file_rejected(corosync, missing) else None
+    # `candidates` are the nodes that this host may be. Without the host, it is unknown which one it is.
     if knet and not blocks and corosync.local is None and set(missing) & set(corosync.candidates):
         yield Unchecked(
             "needs the node: corosync 3.0 requires only the nodeid of the local node",
@@ -78,6 +79,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     elif blocks:
         why = "knet requires a nodeid for every node"
     taken = {node.nodeid for node in corosync.nodes}
+    # knet allows the ids 1 to 65535.
     free_ids = iter(nodeid for nodeid in range(1, 65536) if nodeid not in taken)
     # A nested section ends the node, so a key that is added after it would belong to the next node.
     can_append = all(

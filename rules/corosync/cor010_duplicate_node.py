@@ -68,8 +68,8 @@ def duplicate_node(corosync: Corosync) -> Findings:
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         duplicates: list[tuple[str, Entry, Entry]] = []
         for kind, value, entry in _identifiers(node):
-            other, earlier = first_use.setdefault((kind, value), (node, entry))
-            if other is not node:
+            first_node, earlier = first_use.setdefault((kind, value), (node, entry))
+            if first_node is not node:
                 duplicates.append((kind, entry, earlier))
         if duplicates:
             kind, entry, earlier = duplicates[0]

@@ -62,11 +62,11 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
             data=Obsolete("service", "2"),
         )
     for document in files.files if isinstance(files, ServiceFiles) else ():
-        for node in document.root.children:
-            if isinstance(node, Section) and node.name == "service":
+        for child in document.root.children:
+            if isinstance(child, Section) and child.name == "service":
                 yield Finding(
-                    f"obsolete file: section service{_plugin_phrase(node)} has no effect since corosync 2",
-                    at=node.head_span,
+                    f"obsolete file: section service{_plugin_phrase(child)} has no effect since corosync 2",
+                    at=child.head_span,
                     why=WHY,
                     fix=guided("remove the file"),
                 )

@@ -73,49 +73,55 @@ _ESSENTIAL_SECTIONS = ("totem", "nodelist", "node", "quorum", "device", "interfa
 def unknown_section(corosync: Corosync) -> Findings:
     broken = broken_head_lines(corosync.document)
     for place in outline(corosync.document):
-        node = place.node
-        if not isinstance(node, Section) or is_known_section(corosync.schema, place.own_path):
+        section = place.node
+        if not isinstance(section, Section) or is_known_section(corosync.schema, place.own_path):
             continue
         if place.path and not is_known_section(corosync.schema, place.path):
             continue  # The enclosing section is already reported as unknown.
-        if not node.name or node.name_span.line in broken or place.own_path in _COROSYNC_1_SECTIONS:
+        if (
+            not section.name
+            or section.name_span.line in broken
+            or place.own_path in _COROSYNC_1_SECTIONS
+        ):
             continue  # COR036, COR002, COR011 and COR025 report these.
-        if illegal_characters(node.name) and any(
-            isinstance(child, Pair) for child in node.children
+        if illegal_characters(section.name) and any(
+            isinstance(child, Pair) for child in section.children
         ):
             continue  # COR038 and COR019 report these.
         if place.path == "nodelist.node":
             if corosync.target.before("3.1.10"):
-                yield _nested_in_node_finding(place, node)
+                yield _nested_in_node_finding(place, section)
         elif not place.path.startswith(("uidgid", "totem.interface.member")) and (
-            # Before that release, COR040 reports a section inside a logger section.
+            # `logging.l` matches logger_subsys and logging_daemon. Before 3.1.10, COR040 reports a section
+            # inside those.
             not place.path.startswith("logging.l") or corosync.target.since("3.1.10")
         ):
-            yield _unknown_section_finding(corosync, place, node)
+            yield _unknown_section_finding(corosync, place, section)
 
 
-def _nested_in_node_finding(place: TreePosition, node: Section) -> Finding:
+def _nested_in_node_finding(place: TreePosition, section: Section) -> Finding:
     later_keys = [
         child.key_span
+        # `place.around` is the enclosing section, and `place.place` the index in it.
         for child in place.around.children[place.place + 1 :]
         if isinstance(child, Pair)
     ]
     return Finding(
-        f"nested section '{node.name_span.text}' ends this node",
-        at=node.head_span,
+        f"nested section '{section.name_span.text}' ends this node",
+        at=section.head_span,
         notes=tuple(Note(span, "this key goes to the next node") for span in later_keys),
         why="before 3.1.10, corosync takes the first '}' as the end of the node",
         severity=Severity.ERROR if later_keys else None,
     )
 
 
-def _unknown_section_finding(corosync: Corosync, place: TreePosition, node: Section) -> Finding:
-    name = node.name_span.text
+def _unknown_section_finding(corosync: Corosync, place: TreePosition, section: Section) -> Finding:
+    name = section.name_span.text
     where = f" in section {place.path}" if place.path else ""
     homes = sorted(
-        section.rpartition(".")[0] or "the top level"
-        for section in corosync.schema.sections
-        if section.rpartition(".")[2] == node.name
+        known_path.rpartition(".")[0] or "the top level"
+        for known_path in corosync.schema.sections
+        if known_path.rpartition(".")[2] == section.name
     )
     release_remark = describe_supporting_releases(place.own_path, corosync.target)
     meant = suggest_section(corosync.schema, place.own_path)
@@ -130,14 +136,14 @@ def _unknown_section_finding(corosync: Corosync, place: TreePosition, node: Sect
         )
     elif meant:
         message += did_you_mean(meant)
-        edits = (Edit(node.name_span, meant),)
+        edits = (Edit(section.name_span, meant),)
         fix = Fix(f"change to {meant}", edits, Applicability.UNSAFE)
     essential = not release_remark and (
-        meant in _ESSENTIAL_SECTIONS or node.name in _ESSENTIAL_SECTIONS
+        meant in _ESSENTIAL_SECTIONS or section.name in _ESSENTIAL_SECTIONS
     )
     return Finding(
         message,
-        at=node.head_span,
+        at=section.head_span,
         why="corosync ignores everything in it",
         severity=Severity.ERROR if essential else None,
         fix=fix,

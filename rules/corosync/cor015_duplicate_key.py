@@ -48,6 +48,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Junk, Pair, Section
 
 _FIRST_WINS_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
+"""The sections in which corosync uses the first value of a repeated key, except for subsys and name."""
 _REPEATABLE_KEYS = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.gid")
 
 
@@ -55,6 +56,7 @@ _REPEATABLE_KEYS = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.g
 def duplicate_key(corosync: Corosync) -> Findings:
     # Before 3.1.10, a section inside a node ends the node.
     nesting_ends_node = corosync.target.before("3.1.10")
+    # These three are keyed by the `id()` of the enclosing section.
     occurrences: dict[tuple[int, str], list[Pair]] = {}
     paths: dict[int, str] = {}
     broken: dict[int, bool] = {}
@@ -75,15 +77,16 @@ def duplicate_key(corosync: Corosync) -> Findings:
     for (section, key), duplicates in occurrences.items():
         if len(duplicates) > 1:
             first_wins = paths[section] in _FIRST_WINS_SECTIONS and key not in ("subsys", "name")
-            # Different values there probably mean two nodes or links that lost the braces between them.
+            # In these sections, different values probably mean two nodes or links that lost the braces
+            # between them.
             merged = paths[section] in ("nodelist.node", "totem.interface")
             known = corosync.schema.option(paths[section], key) is not None
             yield _duplicate_finding(duplicates, first_wins, safe_to_remove=known and not merged)
 
 
 def _is_broken_section(place: TreePosition, nesting_ends_node: bool) -> bool:
-    """Returns whether the section really holds two: it has both sides of a merge conflict (see COR003), or
-    a nested section ends the node."""
+    """Returns whether the section holds the keys of two sections, so that repeated keys are no fault of
+    their own: it has both sides of a merge conflict (see COR003), or a nested section ends the node."""
     children = place.around.children
     if any(isinstance(child, Junk) and child.text.startswith("=======") for child in children):
         return True

@@ -54,6 +54,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
 _SYNONYMS = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}
+"""The valid word that is probably meant by a wrong one that is not spelt like it."""
 
 _WEAK_ALGORITHMS = ("md5", "sha1", "des", "3des")
 """Algorithms that are never suggested, however similar their name is."""

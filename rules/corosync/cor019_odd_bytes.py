@@ -84,6 +84,7 @@ class OddText(NamedTuple):
     where: str
     blocks: Blocks | None
     is_value: bool = False
+    """Whether it is the value of a key, rather than a name or a whole line."""
 
 
 @rule("COR019", severity=Severity.WARNING, explains=("COR008", "COR021"), reach=Reach.STATEMENT)
@@ -100,6 +101,7 @@ def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Finding
 def _check_lines(corosync: CorosyncFile) -> Iterator[LineFault]:
     seen = set()
     # The file on a node is checked as it is: it has not been converted from UTF-16.
+    # These are the two byte order marks of UTF-16.
     is_utf16 = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
     nul_message = "the file is saved as UTF-16" if is_utf16 else "NUL byte in the line"
     for problem in corosync.document.problems:
@@ -162,7 +164,7 @@ def _look_alike_fault(part: OddText, at: Span, name: str, meant: str) -> LineFau
         name,
         f"{name} in {part.where}",
         at,
-        # In a value, a soft hyphen may be all that is left of a real one.
+        # A soft hyphen (U+00AD) in a value may stand for a real hyphen, so no edit removes it.
         None if part.is_value and at.text == "\u00ad" else Edit(at, meant),
         "use plain ASCII characters" if meant else "remove them",
         Applicability.SAFE if part.blocks else Applicability.UNSAFE,
@@ -196,23 +198,23 @@ def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
         return OddText(at, where, Blocks.LOAD if refused else None)
 
     for place in outline(corosync.document):
-        node = place.node
-        if isinstance(node, Section) and has_unusual_characters(
-            node.source.text[node.name_start : node.name_end]
+        item = place.node
+        if isinstance(item, Section) and has_unusual_characters(
+            item.source.text[item.name_start : item.name_end]
         ):
-            yield make_part(node.name_span, f"section name '{replace_look_alikes(node.name)}'")
-        elif isinstance(node, Pair):
-            if has_unusual_characters(node.key):
-                yield make_part(node.key_span, f"key '{replace_look_alikes(node.key)}'")
-            if has_unusual_characters(node.value):
-                where = f"the value of {node.key_span.text}"
-                value = make_part(node.value_span, where)._replace(is_value=True)
-                yield value._replace(blocks=value.blocks or refused.get(node.start))
-        elif isinstance(node, Junk) and not is_junk(node.text):
-            problem = problems.get(node.span.start)
+            yield make_part(item.name_span, f"section name '{replace_look_alikes(item.name)}'")
+        elif isinstance(item, Pair):
+            if has_unusual_characters(item.key):
+                yield make_part(item.key_span, f"key '{replace_look_alikes(item.key)}'")
+            if has_unusual_characters(item.value):
+                where = f"the value of {item.key_span.text}"
+                value = make_part(item.value_span, where)._replace(is_value=True)
+                yield value._replace(blocks=value.blocks or refused.get(item.start))
+        elif isinstance(item, Junk) and not is_junk(item.text):
+            problem = problems.get(item.span.start)
             if problem and problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE:
                 blocks = Blocks.LOAD if problem.refused else None
-                yield OddText(_line_span(node.span), "this line", blocks)
+                yield OddText(_line_span(item.span), "this line", blocks)
     for problem in corosync.document.problems:
         if problem.kind in (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.TEXT_AROUND_CLOSE):
             text = problem.at.source.text[problem.at.start : problem.at.end]

@@ -49,6 +49,7 @@ def missing_totem_version(corosync: Corosync) -> Findings:
     why = "corosync accepts only version: 2"
     if entry and entry.number != 2:
         yield Finding(
+            # A version that is not stored as a number was written as a dotted key, `totem.version: 2`.
             must_be("version", "2", entry.text)
             if entry.number is not None
             else "version must be inside section totem",
@@ -59,9 +60,12 @@ def missing_totem_version(corosync: Corosync) -> Findings:
             if entry.number is not None
             else None,
         )
+    # `spoiled` has the keys that are in the file, but that corosync could not store. Other rules report
+    # them.
     if entry or VERSION_PATH in corosync.cmap.spoiled:
         return
-    # Since 3.0, a line without a colon is an error of its own.
+    # `absent` is also false if a malformed line has the key. Since 3.0, corosync rejects the file for that
+    # line, which COR003 reports.
     if corosync.target.since("3.0") and not corosync.absent(VERSION_PATH):
         return
     totem_sections = corosync.sections("totem")

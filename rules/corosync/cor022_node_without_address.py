@@ -82,6 +82,7 @@ def node_without_address(corosync: Corosync) -> Findings:
         node
         for node in sorted(corosync.nodes, key=lambda node: node.position)
         if not (node.addresses if knet else 0 in node.addresses)
+        # A first node (position 0) with neither name nor ring0_addr is reported above.
         and (node.position or node.is_identifiable)
     ]
     if not lacking:

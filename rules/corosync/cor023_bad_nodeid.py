@@ -110,6 +110,7 @@ def _check_duplicates(corosync: Corosync) -> Iterator[Finding]:
     by_nodeid: dict[int, list[NodelistNode]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         number = ids[node.position]
+        # Several nodes with the id 0 are reported only if corosync itself detects them.
         if number or (number is not None and number in detected):
             by_nodeid.setdefault(number, []).append(node)
     for number, nodes in by_nodeid.items():
@@ -159,6 +160,7 @@ def _generated_nodeid(corosync: Corosync, node: NodelistNode) -> int | None:
     if not isinstance(literal, address.Literal) or literal.family != 4:
         return None
     clear_high_bit = corosync.text("totem.clear_node_high_bit") == "yes"
+    # An address of all ones gives no id.
     number = literal.value & (0x7FFFFFFF if clear_high_bit else 0xFFFFFFFF)
     return number if number != 0xFFFFFFFF else None
 
@@ -169,6 +171,7 @@ def _detected_duplicates(corosync: Corosync, ids: dict[int, int | None]) -> Iter
     It walks the nodes in text order (0, 1, 10, 11, 2), compares each with those before it, and stops at the
     first one with a higher number. So it misses some duplicates among more than ten nodes."""
     is_version_2 = corosync.target.before("3.0")
+    # For each id, the first step of the walk at which it occurs.
     first_step: dict[int, int] = {}
     highest: list[int] = []
     """The highest position seen up to each step of the walk."""
@@ -181,16 +184,18 @@ def _detected_duplicates(corosync: Corosync, ids: dict[int, int | None]) -> Iter
         number = ids[node.position]
         if number is None or (is_version_2 and 0 not in node.addresses):
             continue
+        # `bisect_left` gives the step at which the walk for this node stops. The duplicate is detected if
+        # its id occurs before that step.
         if first_step.get(number, len(highest)) < bisect_left(highest, node.position):
             yield number
 
 
-def _is_compared(corosync: Corosync, other: NodelistNode) -> bool:
+def _is_compared(corosync: Corosync, earlier: NodelistNode) -> bool:
     """Returns whether corosync compares the ids of later nodes with the id of `other`."""
     if corosync.target.before("3.0"):
-        return 0 in other.addresses
+        return 0 in earlier.addresses
     # 3.0 compares with configured ids only; later releases also with generated ones.
-    return other.nodeid_entry is not None or corosync.target.since("3.1")
+    return earlier.nodeid_entry is not None or corosync.target.since("3.1")
 
 
 def _nodeid_span(node: NodelistNode) -> Span:

@@ -82,6 +82,7 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
         ),
         key=lambda node: node.position,
     )
+    # True if one of those first nodes has no name.
     refused = checked_count > sum(
         node.position < checked_count and node.name is not None for node in corosync.nodes
     )

@@ -96,6 +96,7 @@ def _unknown_name_finding(at: Span, kind: str) -> Finding:
 def _check_account(pair: Pair) -> Iterator[Finding | Unchecked]:
     kind = "user" if pair.key == "uid" else "group"
     number = strtol(pair.value)
+    # 4294967295 is -1 as a 32-bit id, which is no valid account. A larger number is treated as a name.
     if pair.value == "root" or (number is not None and 0 <= number < 4294967295):
         return
     if not pair.value or (number is not None and number <= 4294967295):
@@ -128,11 +129,11 @@ def _check_uidgid_file(document: Document) -> Iterator[Finding | Unchecked]:
             blocks=Blocks.LOAD if problem.refused else None,
         )
     for place in outline(document):
-        node = place.node
-        if isinstance(node, Section) and place.own_path != "uidgid":
-            yield _unknown_name_finding(node.name_span, "section")
-        elif isinstance(node, Pair):
-            if f"{place.path}.{node.key}".lstrip(".") in _ALLOWED_KEYS:
-                yield from _check_account(node)
+        item = place.node
+        if isinstance(item, Section) and place.own_path != "uidgid":
+            yield _unknown_name_finding(item.name_span, "section")
+        elif isinstance(item, Pair):
+            if f"{place.path}.{item.key}".lstrip(".") in _ALLOWED_KEYS:
+                yield from _check_account(item)
             else:
-                yield _unknown_name_finding(node.key_span, "key")
+                yield _unknown_name_finding(item.key_span, "key")

@@ -45,6 +45,7 @@ USUAL_VALUES = {
     "system.move_to_root_cgroup": ("auto yes", "corosync may run without realtime priority"),
     "system.allow_knet_handle_fallback": ("no", "knet may run with less privileged sockets"),
 }
+"""For each key: its usual values, separated by spaces, and the effect of any other value."""
 
 
 @rule("COR035", severity=Severity.INFO)

@@ -58,16 +58,17 @@ def section_without_name(corosync: CorosyncFile) -> Findings:
         if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN
     }
     for place in outline(corosync.document):
-        node = place.node
-        if not isinstance(node, Section) or node.name_start != node.name_end:
+        section = place.node
+        if not isinstance(section, Section) or section.name_start != section.name_end:
             continue
         # COR003 reports a name on the line above, and COR002 reports text after the brace.
+        # `place.around` is the enclosing section, and `place.place` the index in it.
         above = place.around.children[place.place - 1] if place.place else None
-        if isinstance(above, Junk) or node.head_span.line in lines_with_text:
+        if isinstance(above, Junk) or section.head_span.line in lines_with_text:
             continue
         yield Finding(
             "missing section name before '{'",
-            at=node.head_span,
+            at=section.head_span,
             why=REJECTED if strict else f"corosync {corosync.target.name} ignores everything in it",
             blocks=Blocks.LOAD if strict else None,
         )

@@ -59,6 +59,7 @@ from hadoctor.syntax.tree import Pair, SyntaxProblemKind
 
 _KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=[ \t]*)[^=]*"
 _PROMPT = r"\[?[\w.-]+@[\w.-]+|[$%>] "
+"""Matches the start of a pasted shell prompt, such as `root@n1` or `$ `."""
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", ">>>>>>>")
 
 

@@ -83,8 +83,8 @@ def _crashes(logger: Section) -> bool:
     sections.
 
     At each `}` inside it, corosync stores the collected values and frees them. A value that is not set
-    again is then used and freed a second time. corosync rejects the file if the name is missing at the
-    first `}`."""
+    again is then used and freed a second time. The result is also True if the name is missing at the first
+    `}`, for which corosync rejects the file."""
     name_key = "name" if logger.name.endswith("daemon") else "subsys"
     allocated: dict[str, bool] = {}  # for each collected value: whether it is not freed yet
     stack: list[Iterator[Node]] = [iter(logger.children)]
@@ -93,6 +93,8 @@ def _crashes(logger: Section) -> bool:
         if isinstance(child, Section):
             stack.append(iter(child.children))
         elif isinstance(child, Pair):
+            # corosync collects all other keys in one list, `items`. Setting subsys or the name again
+            # allocates a new value, but a list that was freed stays freed.
             key = child.key if child.key in ("subsys", name_key) else "items"
             allocated[key] = allocated.get(key, True) or key != "items"
         elif child is None:

@@ -1,5 +1,4 @@
 """Rules that check fencing: the fence devices, the fencing topology and SBD."""
 
 SCOPE = "pacemaker"
-"""Decides which input these rules check: each Pacemaker configuration."""
 """Decides which input the rules in this folder check: each Pacemaker configuration."""

@@ -56,8 +56,8 @@ SHARED_STORAGE_AGENTS = (
 
 @rule("FEN001", severity=Severity.ERROR, deliberate=True)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
-    switch = pacemaker.fencing_enabled_setting
-    if switch is None or pacemaker.fencing is not False:
+    fencing_setting = pacemaker.fencing_enabled_setting
+    if fencing_setting is None or pacemaker.fencing is not False:
         return
     with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
     severity = Severity.WARNING if with_data is None else Severity.ERROR
@@ -66,15 +66,15 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     devices = [device for device in fence_devices(pacemaker) if not device.disabled]
     remark = f", although '{with_data.id}' stores data" if with_data is not None else ""
     yield Finding(
-        f"fencing is off{remark}: {switch.name} is '{switch.value}'",
-        switch.at,
+        f"fencing is off{remark}: {fencing_setting.name} is '{fencing_setting.value}'",
+        fencing_setting.at,
         tuple(Note(device.resource.id_at, "unused fence device") for device in devices[:4]),
         why="a node that only seems dead keeps running, and its resources are started a second time",
         severity=severity,
         fix=guided(
-            f"test the existing fence devices, then set {switch.name}=true"
+            f"test the existing fence devices, then set {fencing_setting.name}=true"
             if devices
-            else f"add a fence device for every node, test them, then set {switch.name}=true"
+            else f"add a fence device for every node, test them, then set {fencing_setting.name}=true"
         ),
     )
 

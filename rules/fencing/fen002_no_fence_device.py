@@ -54,18 +54,22 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         return
     if watchdog_timeout(pacemaker) is not None:
         return
-    switch = pacemaker.fencing_enabled_setting
+    fencing_setting = pacemaker.fencing_enabled_setting
     name = pacemaker.spellings("fencing-enabled")[0]
     have_watchdog = pacemaker.property("have-watchdog")
     sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True
-    state = f"{name} is '{switch.value}'" if switch is not None else f"{name} defaults to true"
+    state = (
+        f"{name} is '{fencing_setting.value}'"
+        if fencing_setting is not None
+        else f"{name} defaults to true"
+    )
     crm_config = next(iter(pacemaker.configuration.all("crm_config")), pacemaker.configuration)
     place = crm_config.children[0].span if crm_config.children else pacemaker.services[0].id_at
     timeout = pacemaker.spellings("fencing-watchdog-timeout")[0]
     yield Finding(
         f"{state}, but there is no fence device"
         + (f", and SBD runs without {timeout}" if sbd_runs else ""),
-        switch.at if switch is not None else place,
+        fencing_setting.at if fencing_setting is not None else place,
         why="a lost node cannot be fenced, so its resources are never started elsewhere"
         if sbd_runs
         else "the cluster does not start any resource",

@@ -144,6 +144,7 @@ def _line_break_finding(device: FenceDevice, setting: Setting, meant: str) -> Fi
 
 def _effective_ports(device: FenceDevice, text: str) -> dict[str, str]:
     """Returns the port that the agent reads for each node, once Pacemaker has stored the map."""
+    # These releases store a line break as a backslash and a letter.
     if device.target.before("2.1.8"):
         text = text.replace("\r", "\\r").replace("\n", "\\n")
     return {node: port.rstrip("\r\n") for node, port in parse_host_map(text).ports.items()}

@@ -51,7 +51,8 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
 
-# The rule requests corosync.conf only because the SBD file is often next to it.
+# `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
+# the same folder.
 @rule(
     "FEN006",
     severity=Severity.ERROR,
@@ -88,7 +89,8 @@ def watchdog_timeout_mismatch(
             if timeout_ms == sbd_ms
             else "Pacemaker notices this and shuts down",
             severity=Severity.WARNING if timeout_ms == sbd_ms else None,
-            # Equal timeouts stop neither Pacemaker nor corosync.
+            # Equal timeouts stop neither Pacemaker nor corosync. `about` limits the finding to SBD, so that
+            # it is not taken for the cause if one of those two is down.
             about=(option(setting.name), daemon("sbd")) if timeout_ms == sbd_ms else (),
             fix=fix(
                 f"set {setting.name}={2 * sbd_ms // 1000}s, twice that time",

@@ -61,18 +61,20 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
         return
     covered: set[str] = set()
     for device in devices:
+        # A device without a fixed list of nodes may be able to fence any node.
         if device.targets is None:
             return
         covered |= device.targets
     # FEN010 reports the nodes that a device lists under a wrong name.
     misnamed = {nodes.near(name) for name in covered if not nodes.has(name)}
+    # The only node of a cluster needs no fence device.
     to_fence = {key: name for key, name in nodes.members.items() if len(nodes.members) > 1}
     to_fence.update(nodes.connected)
     missing = [
         name for key, name in to_fence.items() if key not in covered and name not in misnamed
     ]
     if missing and len(missing) < len(to_fence):
-        places = {node.name: node.name_at for node in pacemaker.nodes}
+        places = {cib_node.name: cib_node.name_at for cib_node in pacemaker.nodes}
         places.update(
             {
                 primitive.id: primitive.id_at

@@ -76,20 +76,20 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             if not unknown:
                 continue
             reported.update(unknown)
-            near = nodes.near(unknown[0])
-            uncovered = near is not None and near.lower() not in all_targets
+            similar_name = nodes.near(unknown[0])
+            uncovered = similar_name is not None and similar_name.lower() not in all_targets
             yield Finding(
                 f"{parameter} of '{device.id}': unknown node{'s' if unknown[1:] else ''}"
-                f" {quoted(unknown, 6)}{did_you_mean(near)}",
+                f" {quoted(unknown, 6)}{did_you_mean(similar_name)}",
                 setting.at,
-                why=f"'{near}' cannot be fenced under this name"
+                why=f"'{similar_name}' cannot be fenced under this name"
                 if uncovered
                 else "this entry has no effect",
                 severity=Severity.ERROR if uncovered else Severity.INFO,
                 fix=_rename_fix(setting, {name: nodes.near(name) for name in unknown})
                 if uncovered
                 else None,
-                about=(*resources(device.id), *((node(near),) if near else ())),
+                about=(*resources(device.id), *((node(similar_name),) if similar_name else ())),
             )
 
 
@@ -97,9 +97,9 @@ def _rename_fix(setting: Setting, meant: dict[str, str | None]) -> Fix | None:
     """Returns a fix that replaces each unknown name with the most similar node name, or None if one of them
     has no similar name."""
     text = setting.value or ""
-    for name, near in meant.items():
-        if near is None:
+    for name, similar_name in meant.items():
+        if similar_name is None:
             return None
-        text = re.sub(rf"(?<![\w.-]){re.escape(name)}(?![\w.-])", near, text)
-    title = f"use {', '.join(near for near in meant.values() if near)}"
+        text = re.sub(rf"(?<![\w.-]){re.escape(name)}(?![\w.-])", similar_name, text)
+    title = f"use {', '.join(similar_name for similar_name in meant.values() if similar_name)}"
     return fix(title, set_value(setting.pair, "value", text))

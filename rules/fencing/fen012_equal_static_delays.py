@@ -69,6 +69,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
     target_sets = {frozenset(device.targets or ()) for device in devices}
     if len(devices) == 1 and devices[0].targets is not None and len(devices[0].targets) < 2:
         return  # FEN009 reports that the other node cannot be fenced.
+    # Two devices compete only if each of them fences exactly one node, and not the same one.
     if not delay_ms or (
         len(devices) == 2
         and (len(target_sets) != 2 or any(len(targets) != 1 for targets in target_sets))
@@ -100,6 +101,7 @@ def _fixed_delay(device: FenceDevice) -> int | None:
     if values.interval(device.text("pcmk_delay_max") or "0", device.target):
         return None
     times = parse_delay_base(device.text("pcmk_delay_base") or "0").times
+    # Each item is a node and its delay. The node is empty if the delay applies to all nodes.
     if len(times) != 1 or times[0][0]:
         return None
     fencer_ms = values.interval(times[0][1], device.target)

@@ -70,15 +70,16 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
             and ("target", target) not in reported
         ):
             reported.add(("target", target))
-            near = nodes.near(target)
+            meant = nodes.near(target)
             yield Finding(
-                f"fencing level for unknown node '{target}'{did_you_mean(near)}",
+                f"fencing level for unknown node '{target}'{did_you_mean(meant)}",
                 level.place("target"),
                 why="the level is never used",
                 fix=guided("name the node as the cluster does, or delete the level"),
-                severity=Severity.WARNING if near else Severity.INFO,
+                severity=Severity.WARNING if meant else Severity.INFO,
             )
         index = level.get("index") or ""
+        # The cut keeps a huge text from `int`; nine digits are far above the maximum anyway.
         if index.isascii() and index.isdigit() and int(index[:9]) > MAX_LEVEL:
             yield Finding(
                 f"fencing level {index} is above the maximum of {MAX_LEVEL}",
@@ -89,6 +90,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
     yield from _check_device_targets(pacemaker, nodes)
     for topology in pacemaker.configuration.all("fencing-topology"):
         written = topology.source.text[topology.start : topology.end].split()
+        # `written` has more than the keyword, so the statement does name devices.
         if pacemaker.notation == "crm" and not topology.children and len(written) > 1:
             yield Finding(
                 "fencing topology without nodes",
@@ -120,9 +122,9 @@ def _check_devices(
             continue
         if resource is None and pacemaker.whole:
             reported.add(("device", name))
-            near = suggest(name, [device.id for device in pacemaker.fence_devices])
+            meant = suggest(name, [device.id for device in pacemaker.fence_devices])
             yield Finding(
-                f"fencing level with unknown device '{name}'{did_you_mean(near)}",
+                f"fencing level with unknown device '{name}'{did_you_mean(meant)}",
                 level.place("devices"),
                 why="the level always fails",
                 fix=guided("correct the name in the level, or create that fence device"),

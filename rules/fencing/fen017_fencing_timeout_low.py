@@ -77,6 +77,8 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
     state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
     watchdog = watchdog_timeout(pacemaker)
     wait_ms = values.milliseconds(watchdog.value or "", pacemaker.target) if watchdog else None
+    # The timeout should be 20% (6/5) longer than the wait. Pacemaker itself gives up only after 6/5 of the
+    # timeout, so fencing fails for certain only if even that is not longer than the wait.
     if watchdog is not None and wait_ms and 5 * timeout_ms < 6 * wait_ms:
         yield Finding(
             f"{state}, but {watchdog.name} is '{watchdog.value}'",
@@ -87,9 +89,11 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             else _describe_margin(wait_ms),
             severity=Severity.ERROR if 6 * timeout_ms <= 5 * wait_ms else None,
         )
+    # Pacemaker 3 adds the delay of a device to the timeout by itself.
     if pacemaker.target.since("3.0"):
         return
     for device in fence_devices(pacemaker):
+        # `own` means that the device has a timeout of its own. `delay[1]` is the delay in milliseconds.
         delay = None if effective_timeout(pacemaker, device).own else _longest_delay(device)
         if delay is not None and delay[1] >= timeout_ms:
             yield Finding(
@@ -101,9 +105,11 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
 
 
 def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
-    """Reports SBD fence devices whose timeout is not at least 20% longer than the msgwait of the disk.
+    """Reports SBD fence devices whose timeout is not at least 20% (6/5) longer than the msgwait of the
+    disk.
 
-    A finding about a device's own timeout has the device's ID as its data."""
+    A finding about a device's own timeout has the device's ID as its data. That tells the repair in
+    repair/planners/fencing.py that raising the cluster's timeout would not help."""
     wait_ms = 1000 * disk.msgwait
     for device in fence_devices(pacemaker):
         name, timeout_ms, setting, per_device = effective_timeout(pacemaker, device)
@@ -132,6 +138,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
 
 
 def _describe_margin(wait_ms: int) -> str:
+    # The expression is 6/5 of the wait in seconds, rounded up.
     return f"too little margin: it should be at least 20% longer ({-(-6 * wait_ms // 5000)}s)"
 
 

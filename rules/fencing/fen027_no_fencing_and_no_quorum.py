@@ -38,17 +38,20 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN027", severity=Severity.ERROR, covers=("FEN001", "PCM010", "QUO005"))
 def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
-    switch, policy = pacemaker.fencing_enabled_setting, pacemaker.property("no-quorum-policy")
-    if switch is None or policy is None or pacemaker.fencing is not False:
+    fencing_setting, policy = (
+        pacemaker.fencing_enabled_setting,
+        pacemaker.property("no-quorum-policy"),
+    )
+    if fencing_setting is None or policy is None or pacemaker.fencing is not False:
         return
     if (policy.value or "").lower() != "ignore":
         return
     if pacemaker.whole and len(pacemaker.members) == 1:
         return  # There is nothing to split.
     yield Finding(
-        f"no protection against split-brain: {switch.name} is '{switch.value}' and no-quorum-policy is"
+        f"no protection against split-brain: {fencing_setting.name} is '{fencing_setting.value}' and no-quorum-policy is"
         f" '{policy.value}'",
-        switch.at,
+        fencing_setting.at,
         notes=(Note(policy.at, "quorum is ignored"),),
         why="after a network split both halves run all resources: they write to the same data and use the"
         " same IP addresses",

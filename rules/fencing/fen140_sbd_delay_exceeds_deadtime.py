@@ -55,6 +55,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
+# Pacemaker's default for dc-deadtime, and the msgwait that is assumed if the disk's header is unknown.
 DEFAULT_DEADTIME = 20  # seconds
 USUAL_MSGWAIT = 30  # seconds
 

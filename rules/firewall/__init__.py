@@ -1,5 +1,4 @@
 """Rules that check the firewall of a node."""
 
 SCOPE = "node"
-"""Decides which input these rules check: each node, with everything that is known about it."""
 """Decides which input the rules in this folder check: each node, with all its facts."""

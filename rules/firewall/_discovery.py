@@ -28,7 +28,9 @@ from hadoctor.model.firewall.packets import (
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
 
 _SOLICITATION, _ADVERTISEMENT = single_port(135), single_port(136)
+"""The ICMPv6 types of the two messages. A `Packet` holds the type in place of a port."""
 _SOLICITED_NODE_PREFIX = 0xFF0200000000000000000001FF000000
+"""ff02::1:ff00:0. A solicitation goes to this prefix plus the last 24 bits of the wanted address."""
 
 
 class BlockedDiscovery(NamedTuple):
@@ -37,6 +39,7 @@ class BlockedDiscovery(NamedTuple):
     direction: Direction
     rule: FirewallRule
     peers: tuple[str, ...]
+    """The names of those peers."""
 
 
 def find_blocked_discovery(
@@ -51,26 +54,26 @@ def find_blocked_discovery(
     host."""
     blocked: dict[Direction, list[tuple[FirewallRule, str]]] = {}
     for link in corosync.links:
-        for end in link_connections(link, host):
-            if end.own.family != 6 or not same_network(end.own, end.peer):
+        for connection in link_connections(link, host):
+            if connection.own.family != 6 or not same_network(connection.own, connection.peer):
                 continue
-            packets = tuple(_discovery_packets(end))
+            packets = tuple(_discovery_packets(connection))
             for direction in Direction:
                 results = [
                     judge(ruleset, packet) for packet in packets if packet.direction is direction
                 ]
                 rule = results[0].verdict.rule
                 if rule and all(result.standing is Passage.BLOCKED for result in results):
-                    blocked.setdefault(direction, []).append((rule, end.label))
+                    blocked.setdefault(direction, []).append((rule, connection.label))
     for direction, blocks in blocked.items():
         yield BlockedDiscovery(
             direction, blocks[0][0], tuple(dict.fromkeys(peer for _, peer in blocks))
         )
 
 
-def _discovery_packets(end: PeerConnection) -> Iterator[Packet]:
+def _discovery_packets(connection: PeerConnection) -> Iterator[Packet]:
     """Yields the solicitations and advertisements between this host and one peer, in both directions."""
-    for packet in packet_pair(end, NEIGHBOUR_DISCOVERY, _SOLICITATION, _SOLICITATION, ""):
+    for packet in packet_pair(connection, NEIGHBOUR_DISCOVERY, _SOLICITATION, _SOLICITATION, ""):
         group = Literal(6, _SOLICITED_NODE_PREFIX | packet.destination.value & 0xFFFFFF)
         yield packet._replace(destination=group, cast=DestinationKind.MULTICAST)
-    yield from packet_pair(end, NEIGHBOUR_DISCOVERY, _ADVERTISEMENT, _ADVERTISEMENT, "")
+    yield from packet_pair(connection, NEIGHBOUR_DISCOVERY, _ADVERTISEMENT, _ADVERTISEMENT, "")

@@ -43,6 +43,7 @@ class NearMiss(NamedTuple):
     opened: str
     """The protocol and port that the rule accepts, such as `udp/5405`."""
     same_protocol: bool
+    """True if the rule has the wrong port; False if it has the wrong protocol."""
     rule: FirewallRule
 
 
@@ -82,10 +83,10 @@ def _find_similar_accepted(
 ) -> tuple[Packet, FirewallRule] | None:
     """Returns an accepted packet that differs only in its protocol or port, and the rule that accepts
     it."""
-    fresh = packet._replace(state=ConnectionState.NEW, replies=False)
-    variants = [fresh._replace(protocol="udp" if packet.protocol != "udp" else "tcp")]
+    new_packet = packet._replace(state=ConnectionState.NEW, replies=False)
+    variants = [new_packet._replace(protocol="udp" if packet.protocol != "udp" else "tcp")]
     variants += [
-        fresh._replace(
+        new_packet._replace(
             source_port=single_port(number) if packet.replies else packet.source_port,
             destination_port=single_port(number),
         )

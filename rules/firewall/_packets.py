@@ -33,7 +33,9 @@ def obstacle_manager(obstacle: FirewallObstacle, rules: RuleSet) -> Manager | No
     rule = obstacle.rule
     if rule is None:
         return None
-    # A policy is in no chain, and both backends of iptables have a table `ip filter`.
+    # `table_of` finds only the rules in a chain, not the policy of a chain. For a policy the table is found
+    # by its name. Both backends of iptables have a table `ip filter`, so the one whose chain drops by
+    # default is taken.
     table = table_of(rules, rule) or next(
         (
             table
@@ -56,6 +58,7 @@ def _iter_affected_things(obstacle: FirewallObstacle) -> Iterator[Thing]:
     for packet in obstacle.packets:
         outgoing = packet.direction is Direction.OUT
         yield port(packet.protocol, packet.destination_port.low, out=outgoing)
+        # The service of a corosync packet is its link, such as `link 0`.
         service, _, number = packet.service.partition(" ")
         if service == "link":
             yield from links(int(number))

@@ -105,6 +105,8 @@ def cluster_port_blocked(
     for obstacle in obstacles(rules, corosync, host):
         at = obstacle_evidence(obstacle, rules)
         if obstacle.standing is Passage.UNKNOWN:
+            # The rule cannot be evaluated. It is reported only if the cluster has an outage that it could
+            # explain.
             outage = (
                 ""
                 if isinstance(running, Unknown)

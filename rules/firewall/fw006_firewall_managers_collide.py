@@ -51,6 +51,7 @@ FIREWALL_MANAGERS = ("ufw", "firewalld")
 @rule("FW006", severity=Severity.WARNING, advice="keep one of them, and disable the other")
 def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
     for first, second in combinations([unit for unit in firewall.units if unit.boots], 2):
+        # systemd never runs two units at once if one of them has the other in Conflicts=.
         if (
             f"{second.name}.service" in first.conflicts
             or f"{first.name}.service" in second.conflicts

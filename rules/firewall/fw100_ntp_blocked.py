@@ -80,6 +80,7 @@ WHY = "the clock drifts away from those of the other nodes"
 )
 def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Findings:
     servers = clock.state.servers if clock.state else ()
+    # ntpd sends its requests from port 123; other daemons use any free port.
     source_port = NTP_PORT if any(daemon.kind == "ntp" for daemon in clock.running) else EPHEMERAL
     by_server = [_ntp_requests(server, source_port, interfaces) for server in servers]
     if not by_server or not all(by_server):

@@ -39,6 +39,7 @@ from hadoctor.rule import Findings, When, rule
 
 @rule("FW260", severity=Severity.WARNING, when=When.NOW)
 def conntrack_table_full(table: Conntrack) -> Findings:
+    # The table counts as full from 90%.
     if table.limit and table.entries >= 0.9 * table.limit:
         yield Finding(
             f"the connection tracking table is {100 * table.entries // table.limit} % full:"

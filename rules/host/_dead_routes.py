@@ -14,12 +14,14 @@ def dead_routes(
 ) -> Iterator[tuple[Route, str]]:
     """Yields each route that does not work, with the name of its peer."""
     if isinstance(running, Unknown):
-        # Corosync hangs while its packets cannot leave. Then only the kernel can tell.
+        # corosync does not answer queries while its packets cannot leave. So the only evidence is the
+        # kernel's neighbour table, in which the next hop has not answered.
         if running.kind is Missing.NO_ANSWER:
             yield from ((route, route.listed) for route in routes.routes if route.unanswered)
         return
     states = () if isinstance(knet, Unknown) else knet.links
-    # Without a token, udp and udpu keep their old list of members.
+    # udp and udpu have no link states, and without a token they keep their old list of members. A ring that
+    # is stuck is then the only sign, and all routes count as dead.
     stuck = not states and not isinstance(ring, Unknown) and ring.stuck(running)
     down = {(state.nodeid, state.link) for state in states if not state.connected}
     for route in routes.routes:
@@ -28,6 +30,7 @@ def dead_routes(
             stuck
             or node.nodeid not in running.joined
             or (node.nodeid, route.link) in down
+            # corosync 2 has marked this ring as faulty.
             or running.rings.get(route.link)
         ):
             yield route, node.name

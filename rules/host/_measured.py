@@ -20,8 +20,11 @@ def describe_path(measured: Measured, bad: Sequence[Ping]) -> str:
 
 
 def describe_suspects(measured: Measured, bad: Sequence[Ping], good: Sequence[Ping]) -> str:
-    """Returns the names of the nodes whose connection should be checked. If another path works, this node
-    is not a suspect."""
+    """Returns the names of the nodes whose connection should be checked.
+
+    `bad` and `good` are this node's pings on one link with and without the fault. If there is a good one,
+    this node's own connection works, so the peers are the suspects. If several are bad and none is good,
+    this node is."""
     if good:
         return f"{listed(ping.name for ping in bad)} (the path to {good[0].name} is fine)"
     return measured.pings.name if bad[1:] else f"{measured.pings.name} and {bad[0].name}"

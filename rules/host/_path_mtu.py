@@ -22,15 +22,19 @@ _UDP_HEADER, _KNET_HEADER, _CIPHER_OVERHEAD = 8, 26, 16 + 16
 """The bytes of a packet that are not data. A cipher adds at most a salt and the padding of the last block.
 Measured with corosync 3.1.7 and libknet 1.25, with and without ciphers and hashes."""
 _IP_HEADER = {4: 20, 6: 40}
+"""The size of the IP header in bytes, by IP version."""
 _HASH_SIZES = {"md5": 16, "sha1": 20, "sha256": 32, "sha384": 48, "sha512": 64}
+"""The bytes that each hash adds to a packet."""
 
 
 class NarrowLink(NamedTuple):
     """A link that loses packets which its interface can send."""
 
     nodeid: int
+    """The id of the node at the other end."""
     link: int
     interface: Interface
+    """The interface of this node that the link uses."""
     max_size: int
     """Size of the largest packet that may arrive, in bytes; 0 if only `lost_size` is known."""
     lost_size: int
@@ -38,6 +42,7 @@ class NarrowLink(NamedTuple):
     data_mtu: int = 0
     """The bytes of data in a packet, as knet reports them."""
     symptom: Symptom | None = None
+    """The log message of knet that `lost_size` comes from."""
 
 
 def find_narrow_links(
@@ -59,6 +64,7 @@ def find_narrow_links(
         if routes is not None
         else set()
     )
+    # `state[:2]` is the node id and the link number.
     lossy = {flap.state[:2] for flap in flapping(running, knet, log)} if log is not None else set()
     for state in knet.links:
         if state[:2] in lossy:
@@ -76,6 +82,8 @@ def find_narrow_links(
             continue
         max_size = state.mtu + _overhead(running, 6 if ":" in peer else 4)
         symptom, lost_size = _logged_loss(log, state.nodeid, state.link)
+        # knet has logged a lost packet that the interface can send, and its measured MTU does not show that
+        # loss: there is no measurement yet, or it allows packets of that size.
         if (
             lost_size
             and lost_size <= interface.mtu
@@ -114,6 +122,7 @@ def _overhead(running: RunningMap, family: int) -> int:
     cipher = keys.get("totem.crypto_cipher", "aes256" if secure else "none")
     hash_name = keys.get("totem.crypto_hash", "sha256" if secure else "none")
     crypto = (_CIPHER_OVERHEAD if cipher != "none" else 0) + (
+        # An unknown hash counts as the largest known one.
         _HASH_SIZES.get(hash_name, 64) if hash_name != "none" else 0
     )
     return _IP_HEADER[family] + _UDP_HEADER + _KNET_HEADER + crypto

@@ -53,6 +53,7 @@ IGNORE = "ignore"
     advice="set HandlePowerKey=ignore in logind.conf, then reload systemd-logind",
 )
 def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker) -> Findings:
+    # `action` is the setting in the files, and `running` the one that systemd-logind has loaded.
     stale = key.action == IGNORE and key.running not in ("", IGNORE)
     harmless = key.action == IGNORE and not stale
     if not key.active or harmless or identity.virtualization not in ("", "none"):

@@ -79,13 +79,15 @@ def arp_broken(
     by_link = {route.link: route for route, _ in dead_routes(routes, running, knet, ring)}
     for link, route in by_link.items():
         local = interfaces.own(parse(route.own))
-        # An address on a dummy interface is reached through another one.
+        # If the address is on another interface than the route uses, such as a dummy interface, ARP on the
+        # interface with the address does not matter.
         if local is None or route.interface not in ("", local.interface):
             continue
         interface = by_name[local.interface]
         if defect := _find_interface_defect(
             route, interface, by_name.get(interface.master), settings
         ) or _find_arp_filter(route, firewall):
+            # `defect` is the message and the advice.
             yield Finding(
                 defect[0],
                 at=evidence(sh("ip address show {}", interface.name)),
@@ -105,11 +107,13 @@ def _find_interface_defect(
         return None  # Tunnels need no ARP.
     if "NOARP" in interface.flags:
         return f"ARP is switched off on {name}", sh("switch it on: ip link set {} arp on", name)
+    # ARP is for IPv4 only. With arp_ignore=8 the kernel answers no request.
     if ":" not in route.own and sysctls.effective(name, "arp_ignore") == "8":
         settings = [f"net/ipv4/conf/{scope}/arp_ignore=0" for scope in ("all", name)]
         return f"{name} answers no ARP request: arp_ignore is 8", sh(
             "reset it: sysctl -- {}", settings
         )
+    # A port of a VRF keeps its addresses, unlike one of a bridge or bond. A VRF device has the flag NOARP.
     vrf = master is not None and "NOARP" in master.flags
     if interface.master and not vrf and route.neighbour != "REACHABLE":
         return (

@@ -62,7 +62,8 @@ def traffic_disturbed(
 ) -> Findings:
     dead = {route.interface for route, _ in dead_routes(routes, running, knet, ring)}
     if isinstance(running, Unknown) and running.kind is Missing.NO_ANSWER:
-        # Corosync hangs while the queue is full.
+        # corosync does not answer queries while its packets are stuck in a full queue, so any route may be
+        # the dead one.
         dead = {route.interface for route in routes.routes}
     if not isinstance(measured, Unknown):
         broken = {ping.peer for ping in measured.pings.pings if measured.broken(ping)}

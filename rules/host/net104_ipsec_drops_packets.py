@@ -55,7 +55,8 @@ def ipsec_drops_packets(
     ring: Ring | Unknown,
 ) -> Findings:
     for route, _ in dead_routes(routes, running, knet, ring):
-        # If the peer is off, the missing tunnel is only a consequence.
+        # A policy that requires a tunnel is not reported if the next hop does not answer: the peer is
+        # probably off, and the missing tunnel is only a consequence.
         policies = [
             policy
             for policy in ipsec.dropping
@@ -90,5 +91,5 @@ def _is_in_network(address: str, network: str) -> bool:
     literal = parse(address)
     if not isinstance(literal, Literal):
         return False
-    span = parse_cidr(network, literal.family)
-    return span is not None and span[0] <= literal.value <= span[1]
+    bounds = parse_cidr(network, literal.family)
+    return bounds is not None and bounds[0] <= literal.value <= bounds[1]

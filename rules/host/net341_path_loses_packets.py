@@ -55,7 +55,8 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=BAD_PATH_EFFECTS,
-    # knet mistakes a lost packet for one that was too large.
+    # knet mistakes a packet that is lost at random for one that was too large, so NET022 may report a small
+    # MTU as a consequence.
     explains=("NET022",),
 )
 def path_loses_packets(measured: Measured) -> Findings:

@@ -82,6 +82,7 @@ def address_used_twice(
     ring: Ring | Unknown,
     identity: Identity | Unknown,
 ) -> Findings:
+    # In a cloud the network itself may answer for any address, so the answers prove nothing.
     if isinstance(identity, Unknown) or not identity.cloud:
         known_routes = Routes(()) if isinstance(routes, Unknown) else routes
         failing = {route.peer for route, _ in dead_routes(known_routes, running, knet, ring)}
@@ -93,7 +94,8 @@ def address_used_twice(
 def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     for ip, interface, mac in pings.rivals:
         paths = [ping for ping in pings.pings if ping.own == ip]
-        # A router answers for the other nodes too.
+        # A host that also answers for the addresses of all other nodes is a router (proxy ARP), and is not
+        # reported.
         if not all(mac in (path.macs or ()) for path in paths):
             yield Finding(
                 f"another host ({mac}) answers for {ip}, the address of {pings.name}",
@@ -107,6 +109,7 @@ def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Fin
 
 
 def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
+    # A host that also answers for this node's own address is taken for a router.
     routers = {rival.mac for rival in pings.rivals}
     for ping in (ping for ping in pings.pings if ping.contested):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.

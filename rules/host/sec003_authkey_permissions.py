@@ -55,6 +55,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
             why="anyone with the key can impersonate a node, and run programs on all nodes",
             fix=fix,
         )
+    # Any permission besides the owner's right to read.
     elif state.mode & 0o377:
         yield Finding(
             f"{state.path} has mode {state.mode:04o}, but 0400 is enough",
@@ -65,6 +66,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
     folder = key.folder
     if folder is None or (isinstance(files, ClusterFiles) and files.get(folder.path)):
         return  # SEC014 reports a folder of the cluster.
+    # 0o002: every user can write to the folder.
     if folder.owner != "root" or folder.mode & 0o002:
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"

@@ -52,6 +52,7 @@ def authkey_low_entropy(key: Authkey) -> Findings:
         MIN_DISTINCT_CHARACTERS if key.text else MIN_DISTINCT_BYTES
     ):
         return
+    # Hexadecimal text has only 16 different characters; nearly all of them must occur.
     if key.text and key.distinct >= 14 and key.file.size >= 512:
         return  # A long key of hexadecimal digits is random enough.
     yield Finding(

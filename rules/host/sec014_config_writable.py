@@ -62,11 +62,13 @@ def config_writable(files: ClusterFiles) -> Findings:
 
 def _unwanted_writer(state: FileState) -> str:
     """Returns who can change the file but should not, or an empty string."""
+    # Every user can write, and there is no sticky bit that protects the files of others.
     if state.mode & 0o002 and not state.mode & 0o1000:
         return "every user"
     if state.path.startswith(SHARED_FOLDERS):
         return ""
     trusted = ("root",) if f"{state.path}/".startswith(ROOT_ONLY_FOLDER) else CLUSTER_ACCOUNTS
+    # The owner is a number if no account has that id.
     if state.owner not in trusted and not state.owner.isdecimal():
         return f"user {state.owner}"
     if state.mode & 0o020 and state.group not in CLUSTER_ACCOUNTS:

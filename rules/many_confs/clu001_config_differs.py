@@ -113,6 +113,7 @@ DifferenceGroup = list[SettingDifference]
     "CLU001",
     severity=Severity.ERROR,
     clues=("COR", "TOT", "QUO", "SEC011", "RUN003"),
+    # The rule covers itself, so that the text report folds the differences in one file into the first.
     covers=("CLU001", "CLU003"),
 )
 def config_differs(fleet: Fleet) -> Findings:
@@ -125,9 +126,10 @@ def config_differs(fleet: Fleet) -> Findings:
                 by_files.setdefault((item[0].mine.file, item[0].other.file), []).append(item)
         for file_groups in by_files.values():
             decisive, *minor = sorted(file_groups, key=_priority)
-            # The text report shows only the first difference. The others remain findings so that each
-            # can be suppressed separately.
+            # The text report shows only the decisive difference, so its finding also mentions the minor
+            # ones. Those remain findings of their own so that each can be suppressed separately.
             for group, others in ((decisive, minor), *((other, []) for other in minor)):
+                # The same finding, as seen from the other file.
                 mirror = _difference_finding(
                     _swap_files(group), [_swap_files(other) for other in others]
                 )
@@ -220,6 +222,7 @@ def _group_differences(cluster: Cluster) -> Iterator[list[SettingDifference] | U
                 f"more than {MAX_DIFFERENCES} differences; the others are not listed", diff.at
             )
             break
+        # Without an option, a whole node differs. Such differences are grouped by which file has the node.
         kind = diff.option or bool(diff.mine.value)
         grouped.setdefault((kind, diff.mine.file, diff.other.file), []).append(diff)
     yield from grouped.values()
@@ -239,7 +242,7 @@ def _format_message(diff: SettingDifference, more: int) -> str:
     return f"{subject} {in_this}, but {in_other} in '{other}' of the same cluster"
 
 
-def _describe_value(diff: SettingDifference, answer: EffectiveValue) -> str:
-    if answer.entry is None:
+def _describe_value(diff: SettingDifference, value: EffectiveValue) -> str:
+    if value.entry is None:
         return "is not set"
-    return "is set" if diff.option == SECRET_OPTION else f"is '{answer.entry.span.text}'"
+    return "is set" if diff.option == SECRET_OPTION else f"is '{value.entry.span.text}'"

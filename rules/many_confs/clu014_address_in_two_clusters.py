@@ -100,12 +100,15 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
     )
     pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
     for clash in find_clashes(claims, by_port=False):
+        # `mine` is the use of the address in `cluster`, and `other` its use in `owner`, the cluster that
+        # had it first.
         pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.mine.what, clash)
     for (cluster, owner), by_address in pairs.items():
         first, *more = by_address.values()
         same_port = [
             clash for clash in by_address.values() if set(clash.mine.ports) & set(clash.other.ports)
         ]
+        # Separate networks can use the same private address, so other cases are only warnings.
         certain = cluster.hosts == owner.hosts or any(
             is_globally_unique(clash.mine.what) for clash in same_port
         )

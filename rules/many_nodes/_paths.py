@@ -14,6 +14,7 @@ from hadoctor.finding import Unchecked
 from hadoctor.phrase import listed
 
 Pair = tuple[Peer, Peer]
+"""Two nodes. Where the direction matters, the sender or the node that reports comes first."""
 MAX_REJECTION_AGE = 10.0
 """The age in seconds up to which a logged rejection counts. A node with another key sends several packets a
 second."""
@@ -47,7 +48,7 @@ class PathFailure(NamedTuple):
 
     def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
         """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different
-        rings."""
+        rings. `exact` is False if the paths were only inferred from the membership."""
         ends = set(self.ends)
         return Paths(
             _file_pairs(self.pairs),

@@ -19,13 +19,14 @@ class ValueGroup(NamedTuple):
 
     @property
     def names(self) -> str:
+        """Returns the names of the nodes, separated by commas."""
         return ", ".join(peer.name for peer in self.peers)
 
 
-def group_by_value(answers: Iterable[tuple[Peer, ValueT]]) -> tuple[ValueGroup, ...]:
+def group_by_value(values_by_peer: Iterable[tuple[Peer, ValueT]]) -> tuple[ValueGroup, ...]:
     """Returns the nodes grouped by value, the largest group first, or nothing if all values are equal."""
     by_value: dict[ValueT, list[Peer]] = {}
-    for peer, value in answers:
+    for peer, value in values_by_peer:
         by_value.setdefault(value, []).append(peer)
     if len(by_value) < 2:
         return ()

@@ -84,6 +84,7 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 not groups
                 or not files_agree
                 or name in reported
+                # consensus is derived from token by default, so it differs as a consequence.
                 or (name == "consensus" and "token" in reported)
             ):
                 continue

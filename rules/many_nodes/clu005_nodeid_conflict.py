@@ -62,12 +62,15 @@ def nodeid_conflict(peers: Peers) -> Findings:
             owners.setdefault(nodeid, []).append((peer, at))
     for nodeid, hosts in owners.items():
         if len(hosts) > 1:
-            (_, first), *others = hosts
+            (_, first_at), *others = hosts
             yield Finding(
                 f"{len(hosts)} hosts use node ID {nodeid}: "
                 + ", ".join(peer.name for peer, _ in hosts),
                 others[-1][1],
-                (Note(first, hosts[0][0].name), *(Note(at, peer.name) for peer, at in others[:-1])),
+                (
+                    Note(first_at, hosts[0][0].name),
+                    *(Note(at, peer.name) for peer, at in others[:-1]),
+                ),
                 why="both send with this ID, and the ring breaks again and again",
                 fix=FIX,
                 about=node_things(peer for peer, _ in hosts),

@@ -66,6 +66,7 @@ def agent_missing_on_node(peers: Peers) -> Findings:
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer, _ in known}
     for resource in services:
         (unit,) = service_units(resource)
+        # The list of unit files has only the template of a unit such as `name@instance`.
         if "@" in unit:
             continue
         candidates = [(peer, states) for peer, states in known if not is_banned[peer](resource)]

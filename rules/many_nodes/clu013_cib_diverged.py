@@ -51,6 +51,7 @@ FIX = guided("choose one of them, and load it while the other nodes are stopped"
 
 @rule("CLU013", severity=Severity.ERROR, when=When.STATE)
 def cib_diverged(peers: Peers) -> Findings:
+    # For each version, one node and its CIB for each different configuration.
     versions: dict[tuple[str, ...], dict[str, tuple[Peer, Element]]] = {}
     files: dict[int, tuple[Peer, PacemakerFile]] = {}
     for peer, file in peers.each(PacemakerFile):
@@ -60,20 +61,22 @@ def cib_diverged(peers: Peers) -> Findings:
         configuration = cib.first("configuration") if cib is not None else None
         if cib is None or configuration is None:
             continue
-        # Pacemaker rewrites a configuration for a newer schema without raising the epoch.
+        # The schema is part of the version here, because Pacemaker rewrites a configuration for a newer
+        # schema without raising the epoch.
         numbers = tuple(cib.get(name) or "" for name in (*VERSION_ATTRIBUTES, "validate-with"))
+        # The first two are admin_epoch and epoch.
         if all(numbers[:2]):
             by_content = versions.setdefault(numbers, {})
             by_content.setdefault(canonical(configuration), (peer, cib))
     for numbers, by_content in versions.items():
         if len(by_content) > 1:
-            (first, cib), *others = by_content.values()
-            last, other = others[-1]
+            (first_peer, cib), *others = by_content.values()
+            last_peer, last_cib = others[-1]
             yield Finding(
-                f"the CIBs of {first.name} and {', '.join(peer.name for peer, _ in others)} differ"
+                f"the CIBs of {first_peer.name} and {', '.join(peer.name for peer, _ in others)} differ"
                 f" but have the same version {'.'.join(numbers[:2])}",
-                last.place(other.place("epoch")),
-                (Note(first.place(cib.place("epoch")), first.name),),
+                last_peer.place(last_cib.place("epoch")),
+                (Note(first_peer.place(cib.place("epoch")), first_peer.name),),
                 why="they were changed separately; when the nodes meet, one set of changes is lost",
                 fix=FIX,
             )

@@ -67,24 +67,29 @@ def clocks_differ(peers: Peers) -> Findings:
         for peer in clocks
     }
     # An imprecise reading agrees with every other, so it is a poor reference.
-    base = max(
+    reference_peer = max(
         clocks, key=lambda peer: (clocks[peer].error <= TOLERATED_SECONDS, len(agreeing[peer]))
     )
-    majority = 2 * len(agreeing[base]) > len(clocks)
+    majority = 2 * len(agreeing[reference_peer]) > len(clocks)
     for peer, clock in clocks.items():
-        ahead, error = clock.seconds - clocks[base].seconds, clock.error + clocks[base].error
+        ahead, error = (
+            clock.seconds - clocks[reference_peer].seconds,
+            clock.error + clocks[reference_peer].error,
+        )
         at = _clock_evidence(peer, clock)
-        if clock.reference != clocks[base].reference:
-            yield Unchecked(f"the clocks of {list_names((base, peer))} were not read together", at)
-        elif peer not in agreeing[base]:
+        if clock.reference != clocks[reference_peer].reference:
+            yield Unchecked(
+                f"the clocks of {list_names((reference_peer, peer))} were not read together", at
+            )
+        elif peer not in agreeing[reference_peer]:
             yield Finding(
                 f"the clock of {peer.name} is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
-                f" {'ahead of' if ahead > 0 else 'behind'} {list_names(agreeing[base])}",
+                f" {'ahead of' if ahead > 0 else 'behind'} {list_names(agreeing[reference_peer])}",
                 at,
-                (Note(_clock_evidence(base, clocks[base]), ""),),
+                (Note(_clock_evidence(reference_peer, clocks[reference_peer]), ""),),
                 why="logs, failure timeouts and time-based rules disagree between the nodes",
                 severity=Severity.ERROR
-                if _certain_difference(clock, clocks[base]) > ERROR_SECONDS
+                if _certain_difference(clock, clocks[reference_peer]) > ERROR_SECONDS
                 else None,
                 fix=FIX,
                 about=node_things((peer,) if majority else clocks),

@@ -106,6 +106,8 @@ def path_broken(peers: Peers) -> Findings:
             ).append(link)
     split = {peer for pair in apart for peer in pair} | set(peers_without_ring(peers))
     for (failure, clue, lost), link_numbers in links_by_failure.items():
+        # It is an error if one of these nodes is outside the common ring, and some pair has no working
+        # link.
         serious = not split.isdisjoint(failure.ends) and not connected_pairs(peers).issuperset(
             failure.pairs
         )
@@ -130,15 +132,15 @@ def _broken_pairs(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair
         return [
             (first, second) for first, second in pairs if {(first, second), (second, first)} <= down
         ], KNET_CLUE
-    silent = (
+    unanswered = (
         list(_pairs_without_ping(peers, link, pairs)) if apart or peers_without_ring(peers) else []
     )
-    return (silent, PING_CLUE) if silent else (apart, MEMBERS_CLUE)
+    return (unanswered, PING_CLUE) if unanswered else (apart, MEMBERS_CLUE)
 
 
 def _pairs_without_ping(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
     """Returns the pairs whose pings are lost in both directions. A lost ping counts only if its receiver
-    answers other pings."""
+    answers other pings, since a firewall may drop all pings to a node whose corosync packets pass."""
     sent = pings_by_pair(peers, link)
     answering = {receiver for (_, receiver), ping in sent.items() if ping.answered}
     lost = {pair for pair, ping in sent.items() if not ping.answered and pair[1] in answering}

@@ -67,10 +67,10 @@ def large_packets_lost(peers: Peers) -> Findings:
             yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("ping"))
     for link in peers.links:
         sent = pings_by_pair(peers, link)
-        silent = [receiver for (_, receiver), ping in sent.items() if not ping.answered]
-        if silent:
-            why = f"pings to {list_names(silent)} get no answer on link {link}"
-            yield Unchecked(why, silent[0].evidence("ping"))
+        not_answering = [receiver for (_, receiver), ping in sent.items() if not ping.answered]
+        if not_answering:
+            why = f"pings to {list_names(not_answering)} get no answer on link {link}"
+            yield Unchecked(why, not_answering[0].evidence("ping"))
         lost = {frozenset(pair): (pair[0], ping) for pair, ping in sent.items() if ping.large_lost}
         for failure in group_failures(
             [pair for pair in combinations(peers.members, 2) if frozenset(pair) in lost]

@@ -104,6 +104,7 @@ def multicast_lost(peers: Peers) -> Findings:
     answered = {pair for pair, ping in pings_by_pair(peers, 0).items() if ping.answered}
     if not answered.issuperset(combinations(running, 2)):
         return
+    # The nodes that receive multicast from a node outside their ring, so the switch does pass it.
     hearing = {
         peer
         for peer, paths in packet_paths.items()

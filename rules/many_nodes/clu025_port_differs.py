@@ -93,4 +93,5 @@ def _configured_port(peer: Peer, link: int) -> int:
 
 
 def _default_port(peer: Peer, link: int) -> int:
+    # Since corosync 3, each link has its own default port.
     return DEFAULT_PORT + (link if peer.corosync.target.since("3.0") else 0)

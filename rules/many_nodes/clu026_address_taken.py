@@ -85,6 +85,7 @@ def address_taken(peers: Peers) -> Findings:
     }
     for link in peers.links:
         entries = list(_learned_neighbours(peers, link))
+        # If no entry has the real hardware address, a router or the cloud answers for all hosts.
         if not any(route.mac in macs[owner] for _, owner, route in entries):
             continue
         misled: dict[tuple[Peer, str, str], list[Peer]] = {}
@@ -93,15 +94,15 @@ def address_taken(peers: Peers) -> Findings:
                 misled.setdefault((owner, route.peer, route.mac), []).append(peer)
         for (owner, ip, mac), senders in misled.items():
             interface = dict(owner.interfaces())[link]
-            other = next((peer for peer in macs if mac in macs[peer]), None)
+            answering_peer = next((peer for peer in macs if mac in macs[peer]), None)
             yield Finding(
-                f"{other.name if other else 'another host'} ({mac}) answers for {ip},"
+                f"{answering_peer.name if answering_peer else 'another host'} ({mac}) answers for {ip},"
                 f" the address of {owner.name}",
                 senders[0].evidence("ip neigh", f"{ip} lladdr {mac}"),
                 (Note(owner.evidence("ip addr", f"{interface.name}: {interface.mac}"), ""),),
                 why=f"packets from {list_names(senders)} go there instead of to {owner.name}",
                 fix=guided(f"remove {ip} from the host with {mac}"),
-                about=(*node_things((other or owner,)), *links(link), address(ip)),
+                about=(*node_things((answering_peer or owner,)), *links(link), address(ip)),
             )
 
 
@@ -122,6 +123,8 @@ def _learned_neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, R
 
 
 def _is_link_failing(peers: Peers, link: int, peer: Peer, owner: Peer) -> bool:
+    """Returns whether knet reports the link from `peer` to `owner` as down. Without a state from knet, any
+    split or missing ring counts."""
     state = knet_states(peers, link).get((peer, owner))
     return (
         not state.connected if state else bool(separated_pairs(peers) or peers_without_ring(peers))

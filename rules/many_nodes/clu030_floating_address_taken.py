@@ -62,7 +62,8 @@ def floating_address_taken(peers: Peers) -> Findings:
         for vip in floating_addresses(peers.configuration[1])
         if not (vip.is_lvs_real_server or vip.resource.clone)
     }
-    # RUN007 reports an address that is on two nodes.
+    # Answers from the cluster's own nodes are left out, because RUN007 reports an address that is on two
+    # nodes.
     cluster_macs = {
         interface.mac
         for _, interfaces in peers.each(Interfaces)
@@ -74,6 +75,7 @@ def floating_address_taken(peers: Peers) -> Findings:
             if arp.kind is not Missing.NOT_GIVEN:
                 yield Unchecked(arp.why, peer.evidence("arping"))
             continue
+        # The probe also asks for the node's fixed address. A host that answers for that one is a router.
         routers = {answer.mac for answer in arp.answers if answer.address not in floating}
         for ip, interface, mac in arp.answers:
             if mac not in cluster_macs | routers:

@@ -83,7 +83,8 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
             set(map(str, (address.network for address in by_peer[peer].addresses)))
             for peer in networks
         )
-        # Nodes on different sites have no network in common.
+        # Nodes on different sites need different networks. So this is reported only if all nodes are in one
+        # of the networks that are named.
         if not groups or set.intersection(*local_networks).isdisjoint(networks.values()):
             continue
         ignored = all(overridden(peer.corosync, link) for peer in networks)

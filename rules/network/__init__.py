@@ -1,5 +1,4 @@
 """Rules that check the addresses and host names in corosync.conf."""
 
 SCOPE = "corosync"
-"""Decides which input these rules check: each corosync.conf."""
 """Decides which input the rules in this folder check: each corosync.conf."""

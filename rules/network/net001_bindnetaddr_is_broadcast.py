@@ -100,6 +100,7 @@ def _probable_network(bind: Literal, addresses: set[Literal | Name | None]) -> N
     Returns None if the last octet is not 255, because nothing is certain then without the mask."""
     if bind.value & 0xFF != 0xFF:
         return None
+    # The prefix lengths /24 to /16, the smallest network first.
     for length in range(24, 15, -1):
         subnet = network(bind, length)
         if subnet.broadcast == bind and any(subnet.holds(address) for address in addresses):

@@ -61,6 +61,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 @rule("NET003", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN016",))
 def loopback_address(corosync: Corosync) -> Findings:
+    # A cluster of one node may use the loopback address.
     if (len(corosync.nodes) or corosync.votes.expected_votes) == 1:
         return
     unreachable = [

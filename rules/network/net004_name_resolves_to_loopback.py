@@ -90,25 +90,25 @@ def name_resolves_to_loopback(
     if len(corosync.nodes) == 1:
         return
     entries = [use.entry for use in address_uses(corosync) if use.key != "mcastaddr"]
-    looped = [
+    loopback_names = [
         (entry, line)
         for entry, line in _loopback_lines(entries, corosync, hosts)
         if _resolves_to_loopback(entry, corosync, resolver) is not False
     ]
-    if looped:
-        entry, line = looped[0]
+    if loopback_names:
+        entry, line = loopback_names[0]
         yield Finding(
             f"{entry.pair.key} '{entry.text}' resolves to the loopback address {line.literal} (hosts file)",
             at=entry.span,
             notes=(
                 _hosts_line_note(line),
-                *repetition_notes([other.span for other, _ in looped], "here too"),
+                *repetition_notes([other.span for other, _ in loopback_names], "here too"),
             ),
             why="other nodes cannot reach it"
             if corosync.target.since("3.0")
             else "corosync does not find itself, and other nodes cannot reach it",
-            fix=_address_fix([other for other, _ in looped], corosync, hosts),
-            data=WrongHosts(tuple(other.text for other, _ in looped)),
+            fix=_address_fix([other for other, _ in loopback_names], corosync, hosts),
+            data=WrongHosts(tuple(other.text for other, _ in loopback_names)),
         )
         return
     resolved = next(
@@ -146,13 +146,13 @@ def _loopback_lines(
     entries: list[Entry], corosync: Corosync, hosts: Hosts
 ) -> list[tuple[Entry, Mapping]]:
     """Returns each name that the hosts file maps to a loopback address, with that line."""
-    looped = []
+    loopback_names = []
     for entry in entries:
         if isinstance(parse(entry.text), Name):
             line = hosts.resolve(entry.text, corosync.families)
             if line and line.literal.loopback:
-                looped.append((entry, line))
-    return looped
+                loopback_names.append((entry, line))
+    return loopback_names
 
 
 def _resolves_to_loopback(

@@ -99,7 +99,8 @@ def local_node_not_in_nodelist(
         why = "needs the node: whether its addresses or its name are in the nodelist"
         yield Unchecked(why, corosync.local.span)
     elif corosync.nodes:
-        # Other checks of the nodelist depend on it too, such as whether this node has an id and an address.
+        # This is reported although no address is suspect: other checks also need to know the local node,
+        # such as whether it has an id and an address.
         why = "needs the node: which node of the nodelist it is"
         yield Unchecked(why, corosync.nodes[0].span)
 

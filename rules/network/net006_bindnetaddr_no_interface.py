@@ -68,21 +68,30 @@ from hadoctor.rule import Findings, rule
 @rule("NET006", severity=Severity.ERROR, noted=True)
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     known = isinstance(interfaces, Interfaces)
+    # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
     bound = interfaces.bound(corosync) if isinstance(interfaces, Interfaces) else None
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None
         if entry is None or not isinstance(bind, Literal) or bind.unspecified:
             continue
-        near = interfaces.near(bind) if isinstance(interfaces, Interfaces) else []
-        if known and bound and number in bound and not near and bind.family in corosync.families:
+        same_network = interfaces.near(bind) if isinstance(interfaces, Interfaces) else []
+        if (
+            known
+            and bound
+            and number in bound
+            and not same_network
+            and bind.family in corosync.families
+        ):
             yield Finding(
                 f"bindnetaddr '{bind}' is not in any network of this host",
                 at=entry.span,
                 why="corosync binds to loopback, and this node forms a cluster of its own",
                 fix=guided("use a network of this host"),
             )
-        elif isinstance(interfaces, Interfaces) and not near and overridden(corosync, number):
+        elif (
+            isinstance(interfaces, Interfaces) and not same_network and overridden(corosync, number)
+        ):
             same_family = (
                 address for address in interfaces.addresses if address.literal.family == bind.family
             )
@@ -100,10 +109,12 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 ),
             )
         elif overridden(corosync, number):
-            nodes = [node.addresses[number] for node in corosync.nodes if number in node.addresses]
-            parsed = [parse(node.text) for node in nodes]
+            node_entries = [
+                node.addresses[number] for node in corosync.nodes if number in node.addresses
+            ]
+            parsed = [parse(node_entry.text) for node_entry in node_entries]
             # If the mask is unknown, at least the first octet of an IPv4 address must match.
-            masks = {local.length for local in near} or ({8} if bind.family == 4 else set())
+            masks = {local.length for local in same_network} or ({8} if bind.family == 4 else set())
             if any(
                 not isinstance(address, Literal) or address.family != bind.family
                 for address in parsed
@@ -118,7 +129,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 Finding(
                     f"bindnetaddr '{bind}' does not match the network of any node",
                     at=entry.span,
-                    notes=(Note(nodes[0].span, "the address of a node"),),
+                    notes=(Note(node_entries[0].span, "the address of a node"),),
                 ),
             )
         elif not known and corosync.target.before("3.0"):

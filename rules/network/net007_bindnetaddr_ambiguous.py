@@ -68,12 +68,12 @@ def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Finding
         bind = parse(entry.text)
         if not isinstance(bind, Literal) or bind.family not in corosync.families:
             continue
-        near = interfaces.near(bind)
-        if len(near) > 1 and all(local.literal != bind for local in near):
-            shown = ", ".join(map(str, near[:3])) + (", …" if len(near) > 3 else "")
+        same_network = interfaces.near(bind)
+        if len(same_network) > 1 and all(local.literal != bind for local in same_network):
+            shown = ", ".join(map(str, same_network[:3])) + (", …" if len(same_network) > 3 else "")
             yield Finding(
-                f"bindnetaddr '{bind}' matches {len(near)} addresses of this host: {shown}",
+                f"bindnetaddr '{bind}' matches {len(same_network)} addresses of this host: {shown}",
                 at=entry.span,
-                why=f"corosync uses the first match, currently {near[0].literal}",
+                why=f"corosync uses the first match, currently {same_network[0].literal}",
                 fix=guided("use the exact address, or a nodelist"),
             )

@@ -50,6 +50,7 @@ from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 SLOW_SECONDS = 1.0
+"""A lookup that takes longer than this is a warning."""
 
 
 @rule("NET008", severity=Severity.INFO, layer="names")
@@ -58,6 +59,7 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
         entry
         for node in sorted(corosync.nodes, key=lambda node: node.position)
         for entry in node.addresses.values()
+        # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
         if isinstance(parse(entry.text), Name) and "%" not in entry.text
     ]
     slow = [entry for entry in names if _lookup_seconds(entry.text, resolver) > SLOW_SECONDS]

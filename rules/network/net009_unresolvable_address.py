@@ -101,6 +101,7 @@ def unresolvable_address(
                 fix=_hosts_advice(text),
                 data=WrongHosts((text,)),
             )
+        # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
         if "%" in text:
             yield Unchecked(f"needs the node: whether it has the address {text}", use.entry.span)
         else:

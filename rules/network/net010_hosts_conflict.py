@@ -96,15 +96,15 @@ def hosts_conflict(
                 continue  # NET004 reports this.
             family = first.literal.family
             lines = [line for line in hosts.mappings(text) if line.literal.family == family]
-            other = next((line for line in lines if line.literal != first.literal), None)
+            second = next((line for line in lines if line.literal != first.literal), None)
             addresses = _nodelist_addresses(node, interfaces, local)
             owner, place = owners.setdefault(first.literal, (node, entry))
-            if other and entry is not node.name:
+            if second and entry is not node.name:
                 yield Finding(
                     f"{entry.pair.key} '{text}' has two addresses in the hosts file:"
-                    f" {first.literal} and {other.literal}",
+                    f" {first.literal} and {second.literal}",
                     at=entry.span,
-                    notes=(Note(first.address, "the first"), Note(other.address, "the second")),
+                    notes=(Note(first.address, "the first"), Note(second.address, "the second")),
                     why="corosync may use a different one on each host",
                     fix=advice,
                     data=WrongHosts((text,), twice=True),
@@ -119,10 +119,10 @@ def hosts_conflict(
                     data=WrongHosts((text,)),
                 )
             elif isinstance(interfaces, Interfaces) and entry is node.name:
-                near = _address_in_same_network(first.literal, addresses, interfaces)
-                if near is not None:
+                nodelist_address = _address_in_same_network(first.literal, addresses, interfaces)
+                if nodelist_address is not None:
                     yield Finding(
-                        f"'{text}' is {first.literal} in the hosts file, but {near} in corosync.conf",
+                        f"'{text}' is {first.literal} in the hosts file, but {nodelist_address} in corosync.conf",
                         at=entry.span,
                         notes=(Note(first.address, "this line"),),
                         why="one of them is wrong or outdated, unless the node has both",
@@ -131,7 +131,7 @@ def hosts_conflict(
                             sh(
                                 "check which one answers (ping -- {}, ping -- {}), and correct the other one on every node",
                                 str(first.literal),
-                                str(near),
+                                str(nodelist_address),
                             )
                         ),
                         data=WrongHosts((text,)),

@@ -106,12 +106,14 @@ def _check_ring_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
     present, missing = [], []
     for node in corosync.nodes:
         for entry in node.addresses.values():
+            # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
             if isinstance(parse(entry.text), Name) and "%" not in entry.text:
                 line = hosts.resolve(entry.text, corosync.families)
                 if line is None:
                     missing.append(entry)
                 elif not line.literal.loopback:
-                    # The installer writes the line with 127.0.1.1; somebody added the others on purpose.
+                    # A loopback line does not count: the installer writes one with 127.0.1.1 for the host
+                    # itself. Any other line shows that somebody keeps the nodes in this file on purpose.
                     present.append((entry, line))
     if present and missing:
         entry, line = present[0]

@@ -7,13 +7,12 @@ may differ without a mistake.
 """
 
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import NodeLists
-from hadoctor.model.pacemaker.node_names import node_lists as compare_node_lists
+from hadoctor.model.pacemaker.node_names import NodeLists, node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 
 def comparable_node_lists(corosync: Corosync, pacemaker: Pacemaker) -> NodeLists | None:
     """Returns the nodes of both files, or None if they cannot be compared. That includes the case that the
     names of some nodes are unknown, which PCM032 reports."""
-    node_lists = compare_node_lists(corosync, pacemaker)
-    return None if node_lists is None or node_lists.nameless else node_lists
+    compared = node_lists(corosync, pacemaker)
+    return None if compared is None or compared.nameless else compared

@@ -68,7 +68,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import node_lists as compare_node_lists
+from hadoctor.model.pacemaker.node_names import node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
@@ -82,14 +82,14 @@ from hadoctor.rule import Condition, Findings, rule
 def node_not_in_corosync(
     corosync: Corosync, pacemaker: Pacemaker, identity: Identity | Unknown
 ) -> Findings:
-    node_lists = compare_node_lists(corosync, pacemaker)
-    if node_lists is None:
+    compared = node_lists(corosync, pacemaker)
+    if compared is None:
         return
-    if node_lists.nameless:
+    if compared.nameless:
         why = "a node in corosync.conf has no name: Pacemaker uses its host name"
-        yield Unchecked(why, node_lists.nameless[0].span)
+        yield Unchecked(why, compared.nameless[0].span)
         return
-    for node in node_lists.only_in_cib:
+    for node in compared.only_in_cib:
         from hadoctor.facts.node.shell import shell_of  # imported late: rarely needed
 
         yield Finding(

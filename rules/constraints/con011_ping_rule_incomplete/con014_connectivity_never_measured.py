@@ -42,8 +42,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, members_placed_by
-from hadoctor.model.pacemaker.placement import ping_resources as writers
+from hadoctor.model.pacemaker.placement import attribute_readers, members_placed_by, ping_resources
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
@@ -52,33 +51,37 @@ from hadoctor.thing import resources
 def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    ping_resources = writers(pacemaker)
-    for name, places in attribute_readers(pacemaker).items():
-        if name in ping_resources or not (
-            name == "pingd" or (name.startswith("ping") and not ping_resources)
+    pings_by_attribute = ping_resources(pacemaker)
+    for name, readers in attribute_readers(pacemaker).items():
+        # Only the default name `pingd` certainly means connectivity. Another name that starts with `ping`
+        # counts if there is no ping resource at all.
+        if name in pings_by_attribute or not (
+            name == "pingd" or (name.startswith("ping") and not pings_by_attribute)
         ):
             continue
-        other_name = next(iter(ping_resources), None)
-        members = members_placed_by(pacemaker, places)
-        stops = any((place.get("operation") or "") == "not_defined" for place in places)
+        other_name = next(iter(pings_by_attribute), None)
+        members = members_placed_by(pacemaker, readers)
+        stops_resources = any(
+            (reader.get("operation") or "") == "not_defined" for reader in readers
+        )
         yield Finding(
             f"a rule uses the node attribute '{name}', but "
             + (f"the ping resource sets '{other_name}'" if other_name else "no resource sets it"),
-            places[0].place("attribute"),
+            readers[0].place("attribute"),
             (
                 *(
                     Note(ping.id_at, "the ping resource")
-                    for ping in list(ping_resources.values())[:1]
+                    for ping in list(pings_by_attribute.values())[:1]
                 ),
                 *(
                     Note(member.at, f"the rule applies to '{member.name}'")
                     for member in members
-                    if stops
+                    if stops_resources
                 ),
             ),
             why="the attribute is never defined, so the rule is true on every node"
-            if stops
+            if stops_resources
             else "the attribute is never defined, so the rule is never true",
             about=resources(*(member.name for member in members)),
-            causes=Condition.RESOURCE_STOPPED if stops else Condition.NONE,
+            causes=Condition.RESOURCE_STOPPED if stops_resources else Condition.NONE,
         )

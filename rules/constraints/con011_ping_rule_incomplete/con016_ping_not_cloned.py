@@ -51,12 +51,12 @@ def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
         return
     uses = attribute_readers(pacemaker)
     for name, resource in ping_resources(pacemaker).items():
-        places = uses.get(name)
-        if places and resource.clone is None:
+        readers = uses.get(name)
+        if readers and resource.clone is None:
             yield Finding(
                 f"'{resource.id}' is not cloned, so it sets '{name}' on one node only",
                 resource.id_at,
-                (Note(places[0].place("attribute"), "the rule"),),
+                (Note(readers[0].place("attribute"), "the rule"),),
                 why="the attribute is not defined on the other nodes",
-                about=resources(*(member.name for member in members_placed_by(pacemaker, places))),
+                about=resources(*(member.name for member in members_placed_by(pacemaker, readers))),
             )

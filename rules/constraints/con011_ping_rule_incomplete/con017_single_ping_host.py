@@ -51,11 +51,11 @@ def single_ping_host(pacemaker: Pacemaker) -> Findings:
         return
     uses = attribute_readers(pacemaker)
     for name, resource in ping_resources(pacemaker).items():
-        places, hosts = uses.get(name), resource.param("host_list")
-        if places and resource.clone and hosts and len((hosts.value or "").split()) == 1:
+        readers, hosts = uses.get(name), resource.param("host_list")
+        if readers and resource.clone and hosts and len((hosts.value or "").split()) == 1:
             yield Finding(
                 f"'{resource.id}' pings only one host",
                 hosts.at,
-                (Note(places[0].place("attribute"), "the rule"),),
+                (Note(readers[0].place("attribute"), "the rule"),),
                 why="if that host fails, all nodes seem to be disconnected",
             )

@@ -65,7 +65,9 @@ def link_section_without_address(corosync: Corosync) -> Findings:
         if (
             number in addressed
             or has_bindnetaddr
+            # No node can be the local one. COR008 and COR022 report that.
             or not corosync.candidates
+            # corosync has at most 8 links.
             or number not in range(8)
         ):
             continue

@@ -61,6 +61,7 @@ def link_set_twice(corosync: Corosync) -> Findings:
     reported: set[Section] = set()
     for entry in corosync.cmap.stored:
         parts = entry.path.split(".")
+        # Only keys of the form totem.interface.<link number>.<key> count.
         if entry.path[:16] != "totem.interface." or len(parts) != 4 or not parts[2].isdigit():
             continue
         earlier = first_entries.setdefault(entry.path, entry)

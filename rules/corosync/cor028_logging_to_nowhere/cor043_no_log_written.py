@@ -78,7 +78,7 @@ def no_log_written(corosync: Corosync) -> Findings:
         yield Finding(
             "logging is off: no syslog, standard error or log file",
             at=entries[0].span,
-            notes=tuple(Note(other.span, "off too") for other in entries[1:]),
+            notes=tuple(Note(entry.span, "off too") for entry in entries[1:]),
             why="after a failure there are no logs to find the cause",
             fix=Fix(
                 "set to_syslog: yes",

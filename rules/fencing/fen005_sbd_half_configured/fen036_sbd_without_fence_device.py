@@ -48,7 +48,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-# The rule requests corosync.conf only because the SBD file is often next to it.
+# `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
+# the same folder.
 @rule("FEN036", severity=Severity.ERROR, advice="create a fence device with the agent fence_sbd")
 def sbd_without_fence_device(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile

@@ -52,7 +52,8 @@ DISK_PARAMETERS = ("devices", "sbd_device", "sbd_devices")
 """The parameters of SBD fence devices that name disks."""
 
 
-# The rule requests corosync.conf only because the SBD file is often next to it.
+# `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
+# the same folder.
 @rule("FEN037", severity=Severity.ERROR, advice="set SBD_DEVICE to the shared disks on all nodes")
 def sbd_without_disk(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile

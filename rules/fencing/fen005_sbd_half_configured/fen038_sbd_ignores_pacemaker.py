@@ -52,7 +52,8 @@ from hadoctor.rule import Findings, rule
 from . import sbd_devices
 
 
-# The rule requests corosync.conf only because the SBD file is often next to it.
+# `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
+# the same folder.
 @rule("FEN038", severity=Severity.ERROR, advice="set SBD_PACEMAKER=yes on all nodes")
 def sbd_ignores_pacemaker(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile

@@ -82,6 +82,7 @@ def watchdog_time_too_long(
     ):
         return
     watchdog, disk = watchdogs.found[0], disks.first if isinstance(disks, SbdDisks) else None
+    # With a disk, SBD takes the timeout from its header, not from SBD_WATCHDOG_TIMEOUT.
     if disk is not None:
         name, wanted = f"the watchdog time of '{disk.path}'", disk.watchdog
     elif isinstance(settings, SbdFile) and not settings.sbd.devices:

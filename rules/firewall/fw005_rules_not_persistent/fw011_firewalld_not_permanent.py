@@ -51,6 +51,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("FW011", severity=Severity.WARNING)
 def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknown) -> Findings:
+    # 5405 is corosync's default port.
     ports = {5405} if isinstance(corosync, Unknown) else link_ports(corosync)
     for entry in zone_differences(firewall.runtime, firewall.permanent, ports):
         state = "active, but not permanent" if entry.now else "permanent, but not active"

@@ -54,7 +54,8 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
     if first is None:
         return
     waits = sorted(disk.msgwait for disk in disks.usable)
-    # A message counts as delivered when more than half of the disks have waited.
+    # A message counts as delivered when more than half of the disks have waited their msgwait. So the
+    # median of the sorted times decides.
     waited = waits[min(len(disks.disks) // 2, len(waits) - 1)]
     may_run_twice = waited <= max(disk.watchdog for disk in disks.usable)
     for disk in disks.usable:

@@ -46,6 +46,7 @@ from hadoctor.thing import links
 @rule("NET027", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findings:
     for route in routes.routes:
+        # `route.why` is the kernel's reason why there is no route; it is empty if there is one.
         if route.why:
             local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
             # With a full-length netmask, the kernel adds no route for the address.

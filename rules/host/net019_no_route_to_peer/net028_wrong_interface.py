@@ -49,6 +49,7 @@ def wrong_interface(
 ) -> Findings:
     cmap = RunningMap({}) if isinstance(running, Unknown) else running
     for route in routes.routes:
+        # `route.why` is set if there is no route at all, which NET027 reports.
         if route.why or not route.expected or route.interface == route.expected:
             continue
         strict = not isinstance(sysctls, Unknown) and sysctls.strict(route.expected)
@@ -61,6 +62,7 @@ def wrong_interface(
                 sh("ip route get {} from {}", route.peer, route.own), f"dev {route.interface}"
             ),
             why=f"rp_filter of {route.expected} is strict: the host drops the packets from that node"
+            # rp_filter exists only for IPv4.
             if strict and ":" not in route.own
             else "they may not arrive, or only on another link",
             severity=Severity.ERROR if lost else None,

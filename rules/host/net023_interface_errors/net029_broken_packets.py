@@ -67,6 +67,7 @@ def _describe_error_kinds(carrier: Carrier, counter: str) -> str:
     kinds = [
         f"{name} {count}"
         for name, count in carrier.new.items()
+        # `counter[:3]` is `rx_` or `tx_`.
         if name.startswith(counter[:3]) and name.endswith("_errors") and name != counter
     ]
     return f" ({', '.join(kinds)})" if kinds else ""

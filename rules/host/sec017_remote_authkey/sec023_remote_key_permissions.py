@@ -53,6 +53,7 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
     state = files.get(files.remote_key)
     if state is None or not resource_needing_key(pacemaker):
         return
+    # Every user can read or write the key.
     public = state.mode & 0o006
     if public or not _is_readable_by_hacluster(state):
         subject = "every user can" if public else "user hacluster cannot"

@@ -33,6 +33,7 @@ def access_denied_finding(
 
 def hacluster_can_write(state: FileState) -> bool:
     """Returns whether the user hacluster, whose group is haclient, can create files in a folder."""
+    # Creating a file needs the rights to write and to enter (3), for the owner, the group or all others.
     if state.owner == "hacluster":
         return state.mode & 0o300 == 0o300
     return (

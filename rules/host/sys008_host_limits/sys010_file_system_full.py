@@ -48,7 +48,8 @@ EFFECTS = (
     ("/run", "agents cannot store their state, and resources fail"),
     ("/", "programs cannot write there"),
 )
-"""The effect of a full file system, by the first folder on it."""
+"""The effect of a full file system, by the start of the path of the folder that was measured. The first
+match counts."""
 
 
 @rule(
@@ -64,6 +65,7 @@ EFFECTS = (
 )
 def file_system_full(storage: Storage) -> Findings:
     for space in storage.rooms:
+        # Less than 5% free is reported; for a tmpfs only if that is also less than 100 MiB.
         minimum = min(space.total // 20, 100 * MIB)
         scarce = space.free < space.total // 20 and not space.temporary
         if space.read_only or not (space.free < minimum or scarce):

@@ -56,6 +56,8 @@ from . import NEEDED_FOLDERS
 )
 def inodes_used_up(storage: Storage) -> Findings:
     for space in storage.rooms:
+        # At most 2% of free inodes is reported. The count is 0 if the file system has no fixed number of
+        # them.
         if not space.inodes or space.inodes_free > space.inodes // 50:
             continue
         mount, needed = space.mount or space.path, space.path.startswith(NEEDED_FOLDERS)

@@ -41,6 +41,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="find out what uses it: ps -eo rss,pid,comm --sort=-rss | head",
 )
 def memory_short(memory: Memory) -> Findings:
+    # Less than 2% is reported.
     if memory.available < memory.total // 50:
         yield Finding(
             f"only {amount(memory.available)} of {amount(memory.total)} of memory is available",

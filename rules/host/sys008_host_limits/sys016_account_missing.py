@@ -49,8 +49,9 @@ from . import PACEMAKER_STATE_FOLDER
     advice="create them as Pacemaker's package does; for the commands: hadoctor diagnose --fix",
 )
 def account_missing(files: ClusterFiles) -> Findings:
-    # The account may come from LDAP. If it was deleted, its files belong to a number, or to the user
-    # who has that number now.
+    # An account that is not in the local files may come from LDAP, so it is reported only if it owns none
+    # of Pacemaker's files either. The files of a deleted account belong to a number, or to the user who has
+    # that number now.
     owners = {
         file.owner for file in files.files if file.path.startswith(PACEMAKER_STATE_FOLDER)
     } - {"root"}

@@ -54,6 +54,7 @@ LOG_FOLDER = "/var/log/pacemaker"
 def folder_closed(files: ClusterFiles) -> Findings:
     owner = "hacluster:haclient"
     for state in files.files:
+        # An owner that is only a number means that the account was deleted, which SYS016 reports.
         if state.kind != "folder" or (
             state.owner.isdecimal() and "user hacluster" not in files.users
         ):

@@ -63,8 +63,8 @@ def stored_cib_ignored(files: ClusterFiles) -> Findings:
 
 
 def _is_accepted(state: FileState) -> bool:
-    """Returns whether pacemaker-based accepts a stored file. Like its library, this checks the owner and
-    the group."""
+    """Returns whether pacemaker-based accepts a stored file: the user hacluster must own it, or its group
+    must be haclient, with a right to read or write. Rights for all other users do not count."""
     return (state.owner == "hacluster" and bool(state.mode & 0o600)) or (
         state.group == "haclient" and bool(state.mode & 0o060)
     )

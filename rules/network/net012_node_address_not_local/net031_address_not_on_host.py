@@ -87,6 +87,7 @@ def address_not_on_host(
         return
     candidates = interfaces.nodes_here(corosync)
     parts = [_split_addresses(node, interfaces) for node in candidates]
+    # `foreign` are a node's addresses that this host lacks. A candidate without any may be this host.
     if not parts or not all(foreign for _, foreign in parts):
         return
     local, foreign = parts[0]
@@ -111,6 +112,7 @@ def _check_on_host(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
         return
     by_name = host.by_name(corosync) is node
     owners = host.interfaces.nodes_here(corosync)
+    # The host name selects one node, but the addresses of this host belong to another.
     mistaken = by_name and len(owners) == 1 and owners[0] is not node
     for link, entry in node.addresses.items():
         literal = host.address(entry, corosync.families)
@@ -156,12 +158,14 @@ def _check_on_host(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
             )
 
 
-def _advise_host_or_file(listed: Literal, same_network: list[Local]) -> str:
+def _advise_host_or_file(listed_address: Literal, same_network: list[Local]) -> str:
     """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
     if not same_network:
-        return f"give this host the address {listed}, or correct it in the file on all nodes"
+        return (
+            f"give this host the address {listed_address}, or correct it in the file on all nodes"
+        )
     other = f"{same_network[0].literal} on {same_network[0].interface}"
-    return f"if {other} is right, correct the file on all nodes; if not, give this host {listed}"
+    return f"if {other} is right, correct the file on all nodes; if not, give this host {listed_address}"
 
 
 def _split_addresses(node: NodelistNode, interfaces: Interfaces) -> tuple[list[Entry], list[Entry]]:
