@@ -88,7 +88,9 @@ class IdRegistry:
     def __init__(self, crmsh: Target) -> None:
         self._taken: set[str] = set()
         self._replaces_hash_sign = crmsh.since("4.6.2")
+        """Whether the shell replaces `#` by `.` in the ids that it generates."""
         self._without = TAGS_WITHOUT_ID | {*container_types(crmsh)}
+        """The tags of the elements that get no id."""
 
     def take(self, text: str) -> None:
         """Marks an id as taken."""
@@ -216,6 +218,7 @@ def identify_statements(
             result.good.append(identified)
             continue
         result.refusals.append(refusal)
+        # If an accepted statement of the same kind has this id, references to the id still have a target.
         first = seen.first(identified)
         if first is None or first.tag != identified.tag:
             result.left_out.add(identified.id)

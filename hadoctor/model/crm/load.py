@@ -1,5 +1,5 @@
-"""Loads crm text. The result is the configuration that the shell would store, and its reasons for rejecting
-the text."""
+"""Loads text in the language of the crm shell (crmsh, here "the shell"). The result is the configuration
+that the shell would store, and its reasons for rejecting the text."""
 
 from __future__ import annotations
 
@@ -89,6 +89,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
     budget, expanded = Budget(source), dict(unwrapped.expanded)
     for statement in script.statements:
         if statement.comments:
+            # Comments count towards the size limit too, each like ten attributes.
             budget.spend("", 10 * len(statement.comments))
         if (
             dialect.session
@@ -100,6 +101,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
         parsed = _find_lost_word(statement.span, expanded) or read_statement(statement, dialect)
         if isinstance(parsed, ConfigRefusal):
             refusals.append(parsed)
+            # The word after the keyword is the id of the statement.
             unread += [word.text for word in statement.words[1:2]]
             if len(refusals) > MAX_REFUSALS:
                 raise TooLargeError(f"more than {MAX_REFUSALS:,} lines are not crm statements")
@@ -142,8 +144,9 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
 
 
 def _charge_budget(statement: Element, budget: Budget) -> None:
-    # Each element will get an id that begins with that of its statement.
     """Charges the elements of a statement to the size budget."""
+    # Each element will get an id that begins with the id of its statement. That id counts as one attribute,
+    # plus one for every 64 characters.
     id_cost = 1 + len(statement.id) // 64
     todo = [statement]
     for element in todo:
@@ -163,6 +166,8 @@ def _find_lost_word(statement: Span, expanded: dict[int, bool]) -> ConfigRefusal
 # Names used in a session may exist in the cluster where it was typed.
 _REFERENCE_TOPICS = (Topic.REFERENCE, Topic.CONSTRAINT, Topic.MEMBER)
 _SHELL_EXPANSION = re.compile(r"`|\$(?:[{(@*]|(?!(?:id|id-ref|role)=)\w)")
+"""Text that a POSIX shell expands: a backquote or a variable. `$id=`, `$id-ref=` and `$role=` belong to the
+crm language."""
 
 
 def _incomplete_containers(elements: list[Element]) -> set[int]:
@@ -255,6 +260,7 @@ class _Assembler:
         self.ids = IdRegistry(dialect.crmsh)
         self.objects = CrmObjects()
         self.names = DefinedIds({}, ())
+        """The ids that the whole text defines, including those of objects that are not created yet."""
         self.refusals: list[ConfigRefusal] = []
 
     def create(self, identified: IdentifiedStatement) -> None:
@@ -286,6 +292,7 @@ class _Assembler:
         merge_node(existing, element)
 
     def _add_option_set(self, identified: IdentifiedStatement, element: Element) -> None:
+        # For a statement with the default id, crmsh 5 uses the last set of that kind if no set has that id.
         option_set = self.objects.find(identified.id)
         if (
             option_set is None
@@ -364,8 +371,9 @@ def check_constraint_resources(objects: CrmObjects, names: DefinedIds) -> Iterat
 
 
 def check_fatal_errors(objects: CrmObjects, crmsh: Target) -> Iterator[ConfigRefusal]:
-    # 5.0.0 checks remote resources, too, but its release candidate in Debian 13 does not.
     """Yields the errors for misplaced remote resources and unsupported operations."""
+    # crmsh 5.0.0 already checks remote resources, but the release candidate of 5.0.0 in Debian 13 does not.
+    # So the check only applies from 5.0.1 on.
     checks_remote = crmsh.since("5.0.1")
     for obj in objects:
         if checks_remote and obj.tag == "group":
@@ -411,13 +419,14 @@ def _check_operations(resource: CrmObject, objects: CrmObjects) -> Iterator[Conf
         return
     from hadoctor.model.pacemaker.agents import packaged_agent
 
+    # The agent is named in the resource's template, or in the resource itself if it has none.
     template_id = resource.element.get("template")
-    template = objects.find(template_id) if template_id else resource
-    if template is None:
+    agent_owner = objects.find(template_id) if template_id else resource
+    if agent_owner is None:
         return
-    agent_class = template.element.get("class") or ""
-    provider = (template.element.get("provider") or "") if agent_class == "ocf" else ""
-    metadata = packaged_agent(agent_class, provider, template.element.get("type") or "")
+    agent_class = agent_owner.element.get("class") or ""
+    provider = (agent_owner.element.get("provider") or "") if agent_class == "ocf" else ""
+    metadata = packaged_agent(agent_class, provider, agent_owner.element.get("type") or "")
     if metadata is None:
         return
     supported = {action.name for action in metadata.actions} - _NOT_OPERATIONS | _ALWAYS_SUPPORTED
@@ -504,7 +513,8 @@ def _add_section(tag: str, root: Element) -> Element:
 
 
 def _may_have_control_characters(text: bytes) -> bool:
-    """Returns whether a value may have one of the characters that Pacemaker changes."""
+    """Returns whether a value may have one of the control characters that Pacemaker changes. It can come
+    from a character reference (`&#9;`), a DEL, or a tab inside a line."""
     return b"&#" in text or b"\x7f" in text or _TAB.search(text.translate(None, b" ")) is not None
 
 
@@ -529,6 +539,7 @@ _DANGEROUS_IN_QUOTES = frozenset("\\\n")
 
 
 _BACKSLASH = re.compile(rb"\\(?![ \t\r]*\n)")
+"""A backslash that does not continue a line."""
 _XML = re.compile(rb"\bxml\b")
 
 
@@ -558,6 +569,7 @@ def _may_crash_round_trip(text: bytes) -> bool:
 
 def _find_risky_span(root: Element) -> Span | None:
     """Returns the position of XML or of a value that the shell may print wrongly, or None."""
+    # An element that starts with `<` comes from an `xml` statement.
     if root.start >= 0 and root.source.text[root.start : root.start + 1] == "<":
         return root.span
     texts: list[str] = []

@@ -34,7 +34,7 @@ _EXPECTED_MEMBERS = {
 
 
 def adopt_members(
-    container: CrmObject, objects: CrmObjects, names: DefinedIds
+    container: CrmObject, objects: CrmObjects, defined_ids: DefinedIds
 ) -> Iterator[ConfigRefusal]:
     """Replaces the member names of a container by the members themselves, and yields the errors.
 
@@ -45,9 +45,10 @@ def adopt_members(
         if child.tag != "crmsh-ref":
             kept.append(child)
             continue
+        # A `<crmsh-ref>` is the placeholder that the statement reader creates for the name of a member.
         member = objects.other(child.id)
         if member is None:
-            yield from _report_missing_member(container, child, names)
+            yield from _report_missing_member(container, child, defined_ids)
         elif member.tag not in MEMBERS:
             kept.append(member.element)
             yield _wrong_kind_error(container, child, member)
@@ -61,7 +62,8 @@ def adopt_members(
 
 
 def _drop_repeated_members(children: list[Element]) -> list[Element]:
-    """Returns the children with only the last occurrence of each member: `p1 p*` contains `p1` once."""
+    """Returns the children with only the last occurrence of each member. The shell allows wildcards in
+    names, so `p1 p*` can name `p1` twice."""
     last = {child.id: index for index, child in enumerate(children) if child.tag in MEMBERS}
     return [
         child
@@ -71,8 +73,10 @@ def _drop_repeated_members(children: list[Element]) -> list[Element]:
 
 
 def _adopt_inline_members(outer: CrmObject, objects: CrmObjects) -> Iterator[ConfigRefusal]:
-    """Makes members that are defined inside an `xml` statement replace the elements from their own
-    statements, and yields the errors."""
+    """Adopts the members that an `xml` statement defines inside their container, and yields the errors.
+
+    Such a member also has a statement of its own. The definition inside the container replaces the element
+    from that statement."""
     todo = [outer]
     while todo:
         container = todo.pop()
@@ -118,6 +122,8 @@ def check_members(objects: CrmObjects) -> Iterator[ConfigRefusal]:
                     child.span,
                     about=Topic.MEMBER,
                 )
+            # `adopt_members` has already reported the members of a wrong kind that it put here by name.
+            # That leaves those in `xml` statements, and groups in groups.
             elif (member.tag not in MEMBERS and child is not member.element) or (
                 container.tag == "group" and member.tag == "group"
             ):
@@ -132,14 +138,14 @@ def check_members(objects: CrmObjects) -> Iterator[ConfigRefusal]:
 
 
 def _report_missing_member(
-    container: CrmObject, child: Element, names: DefinedIds
+    container: CrmObject, child: Element, defined_ids: DefinedIds
 ) -> Iterator[ConfigRefusal]:
     """Yields the error for a member that does not exist yet, unless its statement could not be read."""
-    if names.unread(child.id):
+    if defined_ids.unread(child.id):
         return
     dropped = f"the crm shell drops '{child.id}' from {container.keyword} '{container.id}'"
     expected, near = _EXPECTED_MEMBERS.get(container.tag, "resources"), ""
-    tag = names.tag(child.id)
+    tag = defined_ids.tag(child.id)
     if child.id == container.id:
         message = f"{dropped}, which cannot contain itself"
     elif tag in RESOURCES:
@@ -148,7 +154,7 @@ def _report_missing_member(
         message = f"{dropped}: it is {KINDS[tag].with_article}"
     else:
         message, expected = f"{dropped}: it does not exist", ""
-        near = names.near(child.id) or ""
+        near = defined_ids.near(child.id) or ""
     yield ConfigRefusal(
         Stage.LOSS, message, child.place("id"), expected, near=near, missing=not tag
     )
@@ -202,6 +208,7 @@ _MILLISECONDS = {
     "h": (3_600_000, 1),
     "hr": (3_600_000, 1),
 }
+"""For each unit, the multiplier and the divisor that convert it to milliseconds."""
 _MAX_DIGITS = 18
 """The maximum number of digits that are converted. Longer numbers are compared as text, because converting
 them takes more than linear time."""
@@ -237,19 +244,19 @@ def _operation_key(op: Element) -> tuple[str | None, int | str]:
 
 
 def attach_operation(
-    op: Element, objects: CrmObjects, names: DefinedIds
+    op: Element, objects: CrmObjects, defined_ids: DefinedIds
 ) -> Iterator[ConfigRefusal]:
     """Adds the operation of a `monitor` statement to its primitive, or yields the reason why that is
     impossible."""
     name = op.get("rsc") or ""
     owner = objects.other(name)
     if owner is None:
-        if not names.unread(name):
+        if not defined_ids.unread(name):
             yield ConfigRefusal(
                 Stage.STRUCTURE,
                 f"monitor for unknown resource '{name}'",
                 op.place("rsc"),
-                near=names.near(name) or "",
+                near=defined_ids.near(name) or "",
                 missing=True,
             )
         return
@@ -290,7 +297,8 @@ def _append_operation(primitive: Element, op: Element) -> None:
     operations.children.append(op)
 
 
-# Lists of options: property, rsc_defaults, op_defaults, and repeated `node` statements.
+# The nvsets of `property`, `rsc_defaults` and `op_defaults` (called sets here), and those of repeated
+# `node` statements (called lists).
 
 
 def merge_options(target: CrmObject, source: Element, ids: IdRegistry) -> None:

@@ -19,15 +19,19 @@ class ObjectKind(NamedTuple):
     file."""
 
     tag: str
+    """The tag of the element in the CIB."""
     keyword: str
+    """The first word of the statement."""
     section: str
     """The CIB section that contains the objects. It is empty for a direct child of `<configuration>`."""
     rank: int
     default_id: str = ""
+    """The id that the shell uses if the statement has none; empty if there is no default."""
 
     @property
     def with_article(self) -> str:
         """Returns the keyword with its indefinite article, for messages."""
+        # "ms" and "rsc" are spoken letter by letter, so they start with a vowel.
         vowel = self.keyword.startswith(("a", "o", "ms", "rsc"))
         return f"{'an' if vowel else 'a'} {self.keyword}"
 
@@ -90,8 +94,10 @@ class DefinedIds:
 
     def __init__(self, kinds: Mapping[str, str], unread: Collection[str]) -> None:
         self._kinds = kinds
+        """The tag of each object, by its id."""
         self._unread = frozenset(unread)
         self._left = _MAX_SUGGESTION_COMPARISONS
+        """How many more ids `near` may compare with misspelt names."""
 
     def unread(self, name: str) -> bool:
         """Returns whether the statement with this id could not be read."""
@@ -141,6 +147,7 @@ class CrmObject:
         self.index: dict[Hashable, Element] | None = None
         """A cache of the object's operations, pairs or lists, for merging further statements into it."""
         self._firsts: dict[str, str] | None = None
+        """A cache for `first`: the id of the first descendant with each tag."""
 
     @property
     def keyword(self) -> str:
@@ -182,7 +189,9 @@ class CrmObjects:
     def __init__(self) -> None:
         self._all: list[CrmObject] = []
         self._others: dict[str, CrmObject] = {}
+        """The objects other than nodes, by id."""
         self._nodes: dict[str, CrmObject] = {}
+        """The nodes, by id and by uname."""
         self._comparison_count = 0
 
     def __iter__(self) -> Iterator[CrmObject]:
@@ -352,6 +361,7 @@ class Dialect(NamedTuple):
     session: bool = False
     """Whether the statement was typed or is in a script, rather than in a file to load."""
     lists: SchemaValues = SchemaValues()
+    """The lists of allowed values in the schema of the CIB."""
     keeps_roles: bool = False
     """Whether Master and Slave stay unchanged. crmsh 5 keeps them when it reads back its own output."""
 

@@ -39,9 +39,11 @@ KEYWORDS = frozenset(kind.keyword for kind in KINDS.values()) | {
 _ANSI_ESCAPE = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]|\x1b\([A-Z0-9]")
 CRM_PROMPT = r"crm\([^()\s]*\)[\w/ ]*\#[ \t]*"
 _OPTION_WITH_VALUE = r"(?-i:-[fcDHXol])[ \t]+\S+"
-# The lookaheads leave only one way to match `-f -f -f`; a hostile line would take forever otherwise.
+# The options of `crm`. The lookaheads leave only one way to match `-f -f -f`; otherwise a long line of
+# options would take exponential time.
 _OPTIONS = rf"(?:[ \t]+(?:{_OPTION_WITH_VALUE}|(?!{_OPTION_WITH_VALUE})-\S+)(?!\S))*(?![ \t]+-\S)"
 _CONFIGURE = r"[ \t]+(?:cfg|conf(?:i(?:g(?:u(?:r(?:e)?)?)?)?)?)(?=[ \t\\]|$)[ \t]*"
+"""The word `configure`, `cfg`, or an abbreviation down to `conf`."""
 _CRM_LINE = (
     rf"(?i)[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
     rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)"
@@ -53,12 +55,17 @@ _CONFIGURE_ALONE = re.compile(_CONFIGURE.removeprefix(r"[ \t]+"), re.IGNORECASE)
 _LINE_START = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
 """The first word of a line, unless the line continues another."""
 _LOGICAL_LINE = re.compile(r"(?s).*?(?:(?<![\\\r])(?=\r?\n)|\Z)")
+"""A line together with the lines that continue it after a backslash."""
 _FIRST_WORD = re.compile(r"[^\s\\]+")
 _VARIABLE = r"(?P<lost>\$(?:role|id-ref|id)(?==))"
+"""The words of the crm language that a POSIX shell takes for variables, and so removes."""
 _LOST_ON_COMMAND_LINE = (
     rf"""\\.|'[^']*'|"[^"$]*"|{_VARIABLE}|(?<!\S)(?P<comment>#(?:uname|kind|id|site-name)\b)"""
 )
+"""The words that a POSIX shell removes from a command line. The unnamed alternatives skip escaped and
+quoted text."""
 _LOST_IN_HEREDOC = rf"\\.|{_VARIABLE}"
+"""The words that a POSIX shell removes from a here-document, where quotes and `#` have no effect."""
 
 
 class Unwrapped(NamedTuple):
@@ -69,7 +76,8 @@ class Unwrapped(NamedTuple):
     at: Span | None = None
     """The first wrapping; None if there is none."""
     comments: bool = False
-    """Whether all wrappings begin with `#`, so that the shell treats them as comments."""
+    """Whether the wrappings begin with `#` in the user's file, so that `crm configure load` treats their
+    lines as comments. Only the first wrapping is tested."""
     colours: Span | None = None
     """The first escape sequence of a terminal. Escape sequences are removed, so that columns match
     what is visible."""
@@ -134,8 +142,12 @@ def _unwrap_batch(source: Source) -> Unwrapped:
         if word == "configure" or word in COMMANDS:
             start, line = match.start(1), _LOGICAL_LINE.match(text, match.start(1))
             assert line is not None
-            kept = word == "configure" and not COMMANDS.intersection(line[0].split()[1:2])
-            end = match.end(1) if kept else line.end()
+            # A statement after `configure` is kept. Other commands, also after `configure`, are blanked out
+            # whole.
+            keeps_rest_of_line = word == "configure" and not COMMANDS.intersection(
+                line[0].split()[1:2]
+            )
+            end = match.end(1) if keeps_rest_of_line else line.end()
             if start >= position:
                 pieces += text[position:start], _blank_out(text[start:end])
                 first, position = first or match.span(1), end
@@ -158,6 +170,7 @@ class _MaskedText:
         self.command = False
         """Whether the current statement is on the command line of a POSIX shell."""
         self.expanded: list[tuple[int, bool]] = []
+        """The value for `Unwrapped.expanded`."""
         self.text = "".join(self._lines(source.text))
 
     def _lines(self, text: str) -> Iterator[str]:
@@ -165,6 +178,8 @@ class _MaskedText:
         continued = hidden = False
         for number, line in enumerate(_split_lines(text), 1):
             if continued:
+                # A continued line is blanked out if its first line was. Otherwise only the continuation
+                # prompt `> ` is removed.
                 masked = _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
                 if self.at is None:
                     masked = line
@@ -189,6 +204,8 @@ class _MaskedText:
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
         if heredoc := _HEREDOC_START.search(line):
             self.input, self.literal = True, bool(heredoc[1])
+        # The group `crm` is a prompt of the crm shell, and `configure` is the command `crm configure`. A
+        # line with neither runs another crm command.
         if heredoc or (match["crm"] is None and match["configure"] is None):
             return _blank_out(line)
         self.command = match["crm"] is None
@@ -205,6 +222,8 @@ class _MaskedText:
             return line
         if _CONFIGURE_ALONE.match(line.lstrip()):
             return self._statement(line)
+        # An unknown word starts the output of a command, unless it is in a here-document or looks like a
+        # misspelt keyword.
         if word in COMMANDS or not (self.input or suggest(word, list(KEYWORDS))):
             return _blank_out(line)
         return line

@@ -102,6 +102,7 @@ def command_name(command: Invocation) -> list[Word]:
 # The corosync.conf that pcs writes, while commands change it.
 
 LINK_NUMBERS = range(8)
+"""The link numbers that corosync allows."""
 MAX_NODES = 400
 """The maximum number of nodes that are read. Corosync itself allows 384."""
 UNKNOWN = "unknown"
@@ -113,6 +114,7 @@ _SUBSECTIONS = {
     "quorum": ("device",),
     "device": ("net", "heuristics"),
 }
+"""The subsections that `CorosyncConf.of` copies from each section."""
 
 
 def command_name_span(invocation: Invocation) -> Span:
@@ -190,12 +192,14 @@ class ConfSection:
 
         Names are never marked as copied from the command, because many are spelt differently there. So a
         fix can only change values."""
+        # An interface section with nothing but its link number counts as empty.
         if not self.sections and self.settings.keys() <= {"linknumber"}:
             return
         yield Piece(f"{indent}{self.name} {{\n", self.at.start, self.at.end)
         for name, (key, word, _) in self.settings.items():
             value = word.value
             yield Piece(f"{indent}    {name}: ", key.at.start, key.at.end)
+            # A Piece has one character per byte.
             yield Piece(word.text.encode().decode("latin-1"), value.start, value.end)
             yield Piece("\n", value.end, value.end)
         for section in self.sections:
@@ -209,7 +213,9 @@ class CorosyncConf:
     def __init__(self, at: Span, name: Word, *, corosync_2: bool) -> None:
         self.at = at
         self.corosync_2 = corosync_2
+        """Whether the file is for corosync 2, as pcs 0.9 writes it."""
         self.diskless_sbd = False
+        """Whether a command has enabled SBD without a device."""
         self.totem = ConfSection(
             "totem",
             at,
@@ -311,6 +317,7 @@ class CorosyncConfs:
     def __init__(self, unchecked: list[Unchecked]) -> None:
         self._unchecked = unchecked
         self.written: list[CorosyncConf] = []
+        """One file for each `cluster setup`, after the existing file if the caller gave one."""
         self.excerpt: CorosyncConf | None = None
         """A partial file with the options that are set before any `cluster setup`."""
         self.addresses: dict[str, Word] = {}

@@ -9,7 +9,7 @@ from functools import cache
 from importlib import import_module
 from pkgutil import iter_modules
 
-from hadoctor.model.pcs import commands as topics
+from hadoctor.model.pcs import commands
 from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.source import suggest
 from hadoctor.syntax.pcs import Invocation, Word
@@ -78,14 +78,14 @@ def unexpected_word(word: Word, known: Sequence[str], why: str) -> NotUnderstood
     return MisspeltError(f"unknown word '{word.text}' in a pcs command", word, near)
 
 
-def find_handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
+def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | None:
     """Returns the handler of a command and the command without its name, or None if the command does not
     change the configuration."""
     if any(name in command.options for name in _HELP_OPTIONS):
         return None
     name = _longest_known_name(command)
     arguments = command.words[len(name) :]
-    if function := topics.HANDLERS.get(name):
+    if function := commands.HANDLERS.get(name):
         return (
             None
             if arguments and arguments[0].text == "help"
@@ -107,13 +107,14 @@ def _longest_known_name(command: Invocation) -> CommandName:
 @cache
 def _command_tree() -> dict[CommandName, set[str]]:
     """Returns, for each prefix of a command name, the words that can come next."""
-    for module in iter_modules(topics.__path__):
-        import_module(f"{topics.__name__}.{module.name}")
+    # Importing a module runs its `@command` decorators, which fill HANDLERS.
+    for module in iter_modules(commands.__path__):
+        import_module(f"{commands.__name__}.{module.name}")
     skipped = (
         (*head.split(), last) for head, words in _IGNORED_COMMANDS.items() for last in words.split()
     )
     next_words: dict[CommandName, set[str]] = {}
-    for name in (*topics.HANDLERS, *skipped):
+    for name in (*commands.HANDLERS, *skipped):
         next_words.setdefault(name, set())
         for length, word in enumerate(name):
             next_words.setdefault(name[:length], set()).add(word)

@@ -29,7 +29,9 @@ _REFERRING_ATTRIBUTES = {
     "fencing-level": ("devices",),
     "acl_permission": ("reference",),
 }
+"""For each tag, the attributes that name another element or a node."""
 _NODE_SETTINGS = ("remote-node", "remote-addr", "server")
+"""The names of the nvpairs that hold the name or address of a remote or guest node."""
 _MAX_COMPARISONS = 200_000
 """The maximum number of comparisons in the search for misspelt names, which keeps the run time linear."""
 _MAX_SCANNED_CHILDREN = 5_000_000
@@ -53,7 +55,7 @@ class OldForm(NamedTuple):
 
 
 class Notices(NamedTuple):
-    """The problems that were found in the commands themselves."""
+    """The problems that were found in the commands themselves, and the parts that could not be checked."""
 
     refusals: list[ConfigRefusal]
     """The errors that every release of pcs reports."""
@@ -93,14 +95,19 @@ class Cib:
         self.targets = targets
         self.notices = Notices([], [], [], [])
         self.confs = CorosyncConfs(self.notices.unchecked)
+        """The corosync.conf files that the same commands change."""
         self.configuration = Element("configuration", source, 0, 0)
         self._budget = Budget(source)
         self._ids: dict[str, Element] = {}
         self._parents: dict[Element, Element] = {}
         self._references: dict[str, dict[Element, None]] = {}
+        """For each name from `_referenced_names`, the elements that refer to it, as an ordered set."""
         self._pairs: dict[tuple[Element, str | None], Element] = {}
+        """The nvpairs, by their list and name."""
         self._numbers: dict[str, int] = {}
+        """The last numeric suffix that `new_id` has tried for each wanted id."""
         self._locations: dict[tuple[str | None, ...], Element] = {}
+        """The first location constraint for each `_location_key`."""
         self._comparisons_left = _MAX_COMPARISONS
         self._scan_budget = _MAX_SCANNED_CHILDREN
         for tag in ("crm_config", "nodes", "resources", "constraints"):
@@ -124,6 +131,7 @@ class Cib:
         self.move(element, parent, index)
         for descendant in element.walk():
             self._index(descendant)
+            # Moving each child back into its parent enters it in the indexes of parents and pairs.
             children, descendant.children = descendant.children, []
             for child in children:
                 self._parents.pop(child, None)
@@ -253,6 +261,7 @@ class Cib:
         self._detach(element)
         for descendant in element.walk():
             self._forget(descendant)
+        # The removal may have freed a suffix, so `new_id` must count from 1 again.
         self._numbers.clear()
 
     def _detach(self, element: Element) -> None:
@@ -293,6 +302,7 @@ class Cib:
             if value.text or empty:
                 id_ = old.id if old else self.new_id(f"{nvset.id}-{name.text[:name_in_id]}")
                 attributes: Attributes = {"id": id_, "name": name, "value": value}
+                # An implied pair has no words in the command, so it gets an empty span: see `add`.
                 span = at._replace(end=at.start) if name.name_start == IMPLIED else at
                 self.add(nvset, "nvpair", span, attributes, head_end=at.end, index=index)
 
@@ -396,6 +406,7 @@ def match_releases(targets: Targets) -> Targets:
     """Returns targets in which pcs and Pacemaker match. If one release is only assumed and the other is
     better known, the assumed one is derived from the other."""
     pcs, pacemaker = targets.pcs, targets.pacemaker
+    # `Origin` lists the most reliable origin first, so a lower rank means better known.
     rank = get_args(Origin).index
     if pcs.assumed and rank(pacemaker.origin) < rank(pcs.origin):
         return targets._replace(
@@ -413,8 +424,9 @@ def rejected_forms(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]
 
 
 def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
-    """Returns targets with the newest pcs that accepts these forms. Returns None if there are no forms, or
-    if the chosen releases rule that pcs out."""
+    """Returns targets with the newest pcs that accepts these forms. Returns None if there are no forms, if
+    the release of pcs is not just assumed, or if the known Pacemaker is newer than the one that ships with
+    that pcs."""
     if not forms or not targets.pcs.assumed:
         return None
     first_rejecting = min(release(form.gone) for form in forms)

@@ -31,6 +31,7 @@ from hadoctor.syntax.pcs import Invocation, parse_commands
 from hadoctor.target import DEFAULTS, Targets
 
 _NODE_ATTRIBUTE = re.compile(r"#(?:uname|id|kind|is_dc|site-name|cluster-name|health[\w-]*)(?!\S)")
+"""A built-in node attribute of Pacemaker's rules."""
 
 
 class LoadedPcs(NamedTuple):
@@ -46,10 +47,12 @@ class LoadedPcs(NamedTuple):
     old_forms: tuple[OldForm, ...]
     elsewhere: tuple[Span, ...]
     not_understood: tuple[Unchecked, ...]
+    """The commands that were skipped because hadoctor does not understand them."""
     unchecked: tuple[Unchecked, ...]
     confs: tuple[CorosyncConf, ...]
     excerpt: CorosyncConf | None
     targets: Targets
+    """The releases that the commands were read for."""
     undone: tuple[UndoneCommand, ...]
     understood: bool
     """Whether all commands that change the configuration were run."""
@@ -85,6 +88,7 @@ def _run_commands(
             if refusal := _check_cut_off_rule(command):
                 unreadable.append(refusal)
             elif command.at not in left_out and (handled := find_handler(command)):
+                # `handled` is the handler and the command without its name.
                 handled[0](cib, handled[1])
         except MisspeltError as error:
             unreadable.append(ConfigRefusal(Stage.SYNTAX, error.why, error.at, near=error.near))
@@ -121,7 +125,7 @@ def _run_commands(
 
 
 def _check_cut_off_rule(command: Invocation) -> ConfigRefusal | None:
-    """Returns an error if the shell cuts off a rule because it reads an attribute such as `#uname` as a
+    """Returns an error if a POSIX shell cuts off a rule because it reads an attribute such as `#uname` as a
     comment."""
     comment = command.last_comment
     match = comment and _NODE_ATTRIBUTE.match(comment.text)
@@ -162,7 +166,9 @@ class _CibHistory:
     earlier commands."""
 
     last: Span
+    """The latest command."""
     before: _CibHistory | None
+    """The commands before it."""
 
 
 @dataclass
@@ -170,9 +176,11 @@ class _CibFile:
     """A copy of the CIB in a file."""
 
     copied: bool = False
-    """Whether the text shows where all of its content comes from."""
+    """Whether the file was copied from the cluster with the whole configuration, so that `history`
+    describes all of its content."""
     history: _CibHistory | None = None
     unpushed: list[Span] = field(default_factory=list)
+    """The commands that have changed the file since it was last pushed."""
 
 
 def find_undone(commands: Sequence[Invocation]) -> list[UndoneCommand]:
@@ -194,7 +202,8 @@ def find_undone(commands: Sequence[Invocation]) -> list[UndoneCommand]:
             files.clear()  # The output may be redirected to any of them.
         elif words[:2] == ["cluster", "cib-push"] and (file := files.get(file_name)):
             applied, file.unpushed = file.unpushed, []
-            # Guides push an unchanged copy to show a rollback, so the steps before it are still checked.
+            # Pushing a full copy replaces the history of the cluster. Guides also push an unchanged copy,
+            # to show a rollback. That is ignored, so that the commands before it are still checked.
             if applied and file.copied and _covers_whole_cib(words):
                 arrived.update(dict.fromkeys(applied, command.at.end))
                 cluster, applied = file.history, []
@@ -210,6 +219,7 @@ def find_undone(commands: Sequence[Invocation]) -> list[UndoneCommand]:
             arrived[at] = command.at.end
     kept = set(_walk_history(cluster))
     ends = [push.end for push in pushes]
+    # A lost change was overwritten by the first push after it reached the cluster.
     return [
         UndoneCommand(at, pushes[bisect(ends, offset)])
         for at, offset in arrived.items()
@@ -248,6 +258,7 @@ def _changes_cib(command: Invocation) -> bool:
     except NotUnderstoodError:
         return False
     words = [word.text for word in command.words]
+    # A command without arguments only shows something, and `stonith sbd` changes files instead of the CIB.
     if (
         handled is None
         or not handled[1].words
@@ -255,6 +266,7 @@ def _changes_cib(command: Invocation) -> bool:
         or words[1] == "sbd"
     ):
         return False
+    # These two subcommands only show the values unless they get `NAME=VALUE`.
     return words[1] not in ("attribute", "utilization") or "=" in words[-1]
 
 

@@ -30,10 +30,13 @@ META = "meta_attributes"
 PARAMETERS = "instance_attributes"
 REMOTE_AGENT = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
 _AGENT = re.compile(r"(systemd|service)():([^:@]+@.*)|([^:]+)(?::([^:]+))?:([^:]+)", re.S)
+"""Class, provider and type: groups 1 to 3 for an instance of a unit, whose name may contain colons after
+the `@`, and groups 4 to 6 for any other agent."""
 _SHARED_SUBCOMMANDS = (
     *("update", "meta", "enable", "disable", "delete", "remove"),
     *("op add", "op delete", "op remove"),
 )
+"""The subcommands that both `pcs resource` and `pcs stonith` have."""
 _LOWER_CASE_ATTRIBUTES = ("on-fail", "record-pending", "enabled")
 
 
@@ -72,8 +75,12 @@ def parse_agent(word: Word) -> Attributes:
         at = word.at.source.span(start + first, start + end) if is_verbatim else word.at
         return Word(match[number], at) if match[number] else None
 
-    first = 1 if match[1] else 4
-    return {"class": part(first), "provider": part(first + 1), "type": part(first + 2)}
+    class_group = 1 if match[1] else 4
+    return {
+        "class": part(class_group),
+        "provider": part(class_group + 1),
+        "type": part(class_group + 2),
+    }
 
 
 def ocf_agent(name: str) -> tuple[str, str]:
@@ -86,6 +93,7 @@ def _ocf_agents() -> dict[str, tuple[str, str]]:
     """Returns the provider and type of each known OCF agent, by its type in lower case. If there are
     several providers, heartbeat is preferred."""
     known = [name.split(":")[1:] for name in agents.names() if name.startswith("ocf:")]
+    # The last entry for a type wins, so the preferred providers are sorted to the end.
     known.sort(key=lambda agent: (agent[0] == "heartbeat", agent[0] == "pacemaker"))
     return {type_.lower(): (provider, type_) for provider, type_ in known}
 
@@ -250,6 +258,8 @@ def place_in_group(
             continue
         move(cib, primitive, group)
         if neighbour is not None:
+            # Without `before`, each primitive goes one place after the neighbour and becomes the next
+            # neighbour.
             cib.move(primitive, group, group.children.index(neighbour) + (before is None))
             neighbour = primitive if before is None else neighbour
 
@@ -295,6 +305,7 @@ def setting_value(resource: Element, tag: str, name: str) -> str | None:
 
 CHECK_LEVEL = "OCF_CHECK_LEVEL"
 _NEVER_ADDED = ("meta-data", "status", "validate-all")
+"""The actions in an agent's metadata that pcs never adds as operations."""
 _SECONDS_PER_UNIT = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
 _SERVICE_CLASSES = ("systemd", "service", "lsb")
 
@@ -361,6 +372,7 @@ def default_operations(
     for action in actions:
         interval = action.interval or ("60s" if action.name == "monitor" else "0s")
         period = interval_seconds(interval)
+        # Operations with the same name need different intervals, so pcs adds seconds until one is free.
         while period is not None and (action.name, period) in used:
             period += 1
             interval = str(period)
@@ -408,6 +420,7 @@ def add_op_element(
             attributes[key] = stored_role(cib, value)
         elif value.text and key != CHECK_LEVEL:
             attributes[key] = value
+    # An operation that pcs adds by itself gets an empty span: see `Cib.add`.
     span = at._replace(end=at.start) if name.name_start == IMPLIED else at
     parent = primitive.first("operations") or cib.add(primitive, "operations", span)
     return cib.add(parent, "op", span, attributes, head_end=at.end, index=index)

@@ -143,18 +143,21 @@ def _new_round_trip(
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")
 REFERABLE_TAGS = frozenset({"utilization", "rule", "operations"})
-"""The tags of the lists whose id is printed if it is referenced. The shell stores references to other lists
-under a name that it never looks up."""
+"""The tags of the elements that the shell prints with `$id=` if something refers to them. It records
+references to other lists under a name that it never looks up; `_parse_statement` records those with an
+empty tag."""
 
 
 class RoundTripState(NamedTuple):
     """The state that the round trips of all objects of a configuration share."""
 
     look: PrintContext
+    """The context for printing the objects."""
     dialect: Dialect
     resources: dict[str, TreeNode]
     """Objects other than nodes, by id."""
     nodes: dict[str, TreeNode]
+    """The nodes, by id."""
     used: set[str]
     """Ids that were assigned while reading back."""
     references: dict[str, str]
@@ -168,6 +171,7 @@ def reads_back(item: PrintableObject, lines: list[str], state: RoundTripState) -
     """Returns whether the lines, joined into one statement, parse back to the object's element."""
     statement = " ".join(lines)
     comments = [comment.text for comment in item.node.remarks or ()]
+    # A statement must fit on one line. The only exception is `NESTED_LINE_BREAK` inside a bundle.
     if "\n" in statement.replace("\\\n\t\t", "") or any("\n" in text for text in comments):
         return False
     node = _parse_statement("\n".join([*comments, statement]), state)
@@ -181,10 +185,10 @@ def reads_back(item: PrintableObject, lines: list[str], state: RoundTripState) -
 
 
 def _id_source(item: PrintableObject) -> TreeNode:
-    """Returns the original element from which the parsed copy takes its ids.
+    """Returns the original element among whose children `IdRestorer` looks for ids.
 
-    The shell looks up a set of properties or defaults as a whole in its parent, and all other objects by
-    their parts."""
+    A set of properties or defaults also takes its own id from the original, so the original is wrapped in a
+    parent. For all other objects, only the parts take their ids from there."""
     if item.write not in (format_properties, format_defaults):
         return item.node
     parent = TreeNode("", {})
@@ -225,6 +229,7 @@ def _resolve_references(node: TreeNode, state: RoundTripState) -> None:
                 part.attributes["id-ref"] = identity
     children = []
     for child in node.children:
+        # The statement reader puts a `<crmsh-ref>` in place of each member of a container.
         if child.tag != "crmsh-ref":
             children.append(child)
         elif (member := state.resources.get(child.get("id") or "")) is not None:
@@ -312,7 +317,9 @@ class IdRestorer:
         self._crmsh = crmsh
         self._used = used
         self._taken: set[int] = set()
+        """The `id()` of each old element whose id was already given to a new element."""
         self._indexes: dict[int, dict[SimilarityKey, deque[TreeNode]]] = {}
+        """A cache of `_index_children`, by the `id()` of the old parent."""
 
     def assign(self, node: TreeNode, old: TreeNode) -> None:
         """Assigns ids to `node` and its descendants, taking them from the similar elements in `old`."""

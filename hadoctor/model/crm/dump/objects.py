@@ -146,11 +146,12 @@ def format_resource_sets(node: TreeNode, kind: str) -> list[str]:
             words.append("]")
         elif not sequential:
             words.append(")")
+    # The form without sets has one resource for a ticket, and two for a colocation or an order.
     if kind == "rsc_ticket":
-        simple = count <= 1
+        needs_marker = count <= 1
     else:
-        simple = kind != "location" and in_sequence and count <= 2
-    return ["_rsc_set_", *words] if simple else words
+        needs_marker = kind != "location" and in_sequence and count <= 2
+    return ["_rsc_set_", *words] if needs_marker else words
 
 
 def _is_enabled(node: TreeNode, name: str) -> bool:
@@ -204,6 +205,7 @@ def format_topology(node: TreeNode, context: PrintContext) -> list[str]:
         index, devices = require_value(level.get("index")), require_value(level.get("devices"))
         levels.setdefault(_level_target(level), {})[index] = devices
     lists = {target: _format_devices(by_index) for target, by_index in levels.items()}
+    # All targets have the same devices, and there are as many targets as nodes.
     if len(set(lists.values())) == 1 and len(lists) == len(context.nodes):
         return [f"fencing_topology {next(iter(lists.values()))}"]
     return [
@@ -224,6 +226,7 @@ def _level_target(level: TreeNode) -> tuple[str | None, ...]:
 
 
 def _format_target(target: tuple[str | None, ...]) -> str:
+    """Returns a result of `_level_target` as `NODE:`, `pattern:PATTERN` or `attr:NAME=VALUE`."""
     if target[0] == "node":
         return f"{require_value(target[1])}:"
     return f"{target[0]}:{'='.join(str(part) for part in target[1:])}"

@@ -17,7 +17,9 @@ from hadoctor.model.pacemaker.agents import ocf_providers
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*\Z")
 WORD = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 SET_ID = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*\Z")
+"""The id of a set of properties or defaults."""
 VALUE = re.compile(r"[ -\[\]-~]*\Z")
+"""Printable ASCII characters except the backslash, which the shell prints without escaping it."""
 AGENT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@/-]*\Z")
 SCORE = re.compile(r"[+-]?(?:INFINITY|[0-9]+)\Z")
 COMMENT = re.compile(r"#[ -~]*\Z")
@@ -32,6 +34,7 @@ LIST_KEYWORDS = frozenset({"params", "meta"})
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave"})
 """The roles that all schemas know. Support for the newer roles depends on the schema."""
 NEWER_ROLES = frozenset({"Promoted", "Unpromoted"})
+"""Whether these roles read back unchanged depends on the schema, so an object with one is not plain."""
 ACTIONS = frozenset({"start", "stop", "promote", "demote"})
 
 
@@ -39,6 +42,7 @@ def is_plain(node: TreeNode, context: PrintContext, resources: Mapping[str, Tree
     """Returns True if the object is certain to read back unchanged, and False if that is unknown.
 
     `resources` holds the objects among which the members of groups and clones are looked up."""
+    # Each comment must be printable ASCII that ends in neither a space nor a backslash.
     if node.remarks is not None and not all(
         COMMENT.match(comment.text) and comment.text[-1] not in " \\" for comment in node.remarks
     ):
@@ -105,6 +109,7 @@ def _is_plain_node(
     if identity != name and not re.match(r"[A-Za-z0-9_-]+\Z", identity):
         return False
     kind = attributes.get("type")
+    # The first type is the default. The shell does not print it, so it would not read back.
     if kind is not None and kind not in node_types(context.crmsh)[1:]:
         return False
     description = attributes.get("description")
@@ -142,10 +147,19 @@ def _is_plain_primitive(
 
 
 def _is_plain_agent(attributes: Mapping[str, str]) -> bool:
-    """Returns whether the printed name identifies the same agent."""
-    kind, standard = attributes.get("type"), attributes.get("class")
+    """Returns whether the printed name reads back as the same agent.
+
+    `format_agent` prints an agent of the provider heartbeat by its type alone. `read_agent` takes such a
+    name for a fence agent if it starts with `fence_`, and otherwise chooses heartbeat unless only other
+    providers have that type."""
+    agent_type, standard = attributes.get("type"), attributes.get("class")
     provider = attributes.get("provider")
-    if kind is None or standard is None or not AGENT.match(kind) or not WORD.match(standard):
+    if (
+        agent_type is None
+        or standard is None
+        or not AGENT.match(agent_type)
+        or not WORD.match(standard)
+    ):
         return False
     if standard != "ocf":
         return provider is None
@@ -153,9 +167,9 @@ def _is_plain_agent(attributes: Mapping[str, str]) -> bool:
         return False
     if provider != "heartbeat":
         return True
-    if kind.startswith("fence_"):
+    if agent_type.startswith("fence_"):
         return False
-    providers = ocf_providers(kind)
+    providers = ocf_providers(agent_type)
     return not providers or "heartbeat" in providers
 
 
@@ -198,6 +212,7 @@ def _is_plain_container(
             identity = child.attributes.get("id", "")
             if resources.get(identity) is not child or not NAME.match(identity):
                 return False
+            # In a `group` statement, a member named `params` or `meta` would be read as that keyword.
             if node.tag == "group" and (
                 child.tag != "primitive" or identity.lower() in LIST_KEYWORDS
             ):

@@ -132,6 +132,7 @@ def format_operations(node: TreeNode, context: PrintContext) -> list[str]:
     if identity := node.get("id"):
         words.append(format_pair("$id", identity))
     if reference := node.get("id-ref"):
+        # `$id-ref` joins `$id` in one entry, and keeps its leading space if there is no `$id`.
         words.append(f"{words.pop() if words else ''} {format_pair('$id-ref', reference)}")
     if words:
         lines.append(f"operations {words[0]}")
@@ -267,6 +268,7 @@ def format_rule(node: TreeNode, context: PrintContext) -> str:
         return format_pair("$id-ref", reference)
     if role := node.get("role"):
         words.append(format_pair("$role", role))
+    # INFINITY is the default score of a rule, so the shell leaves it out.
     if node.get("score") != "INFINITY" and (value := format_score(node)):
         words.append(f"{value}:")
     words.append(_format_expressions(node))
@@ -276,7 +278,8 @@ def format_rule(node: TreeNode, context: PrintContext) -> str:
 def _format_expressions(node: TreeNode) -> str:
     """Returns the expressions of a rule, joined by its boolean operator.
 
-    The crm language cannot express nested rules, so they are left out. The round trip detects the loss."""
+    The crm language cannot express nested rules, so they are left out. `dump` then notices that the text
+    does not read back to the same XML, and prints the object as an XML block."""
     operator = node.get("boolean-op") or "and"
     words = []
     for child in node.children:

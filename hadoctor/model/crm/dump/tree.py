@@ -118,6 +118,7 @@ def _move_members_last(node: TreeNode) -> None:
     other children."""
     children = node.children
     if node.remarks is not None:
+        # Entry n is the number of children that are not members among the first n children.
         lists_before = [0]
         for child in children:
             lists_before.append(lists_before[-1] + (child.tag not in MEMBERS))
@@ -298,6 +299,8 @@ def format_xml(root: TreeNode) -> str:
     not indented any further. Non-ASCII characters become character references, which are hexadecimal in the
     attributes of the root element."""
     output: list[str] = []
+    # An entry is text to output, or an element with its level, whether to indent it, and whether it is the
+    # root.
     todo: list[tuple[TreeNode, int, bool, bool] | str] = [(root, 0, True, True)]
     while todo:
         item = todo.pop()
@@ -312,6 +315,7 @@ def format_xml(root: TreeNode) -> str:
             output.append("/>")
             continue
         output.append(">")
+        # A `tail` is text inside the element, and libxml2 does not indent an element that contains text.
         pretty = pretty and not (node.remarks and any(comment.tail for comment in node.remarks))
         todo.append(f"</{node.tag}>")
         line_break = "\n" + INDENT * (level + 1) if pretty else ""

@@ -1,4 +1,4 @@
-"""Reads a statement of crm text into a CIB element, like the shell's own parser.
+"""Reads a statement of crm text into a CIB element, like the parser of the crm shell ("the shell").
 
 This module chooses the reader for a statement's keyword, and reads `xml` statements.
 
@@ -84,6 +84,7 @@ def _check_prefixes(root: Element) -> None:
     normally declares none."""
     declared = {"xml", "xmlns"}
     for element in root.walk():
+        # The attribute `xmlns:PREFIX` declares a prefix.
         declared |= {name[6:] for name in element.attributes if name.startswith("xmlns:")}
         for name in (element.tag, *element.attributes):
             prefix, colon, local_name = name.partition(":")
@@ -209,6 +210,7 @@ def _attach_comments(statement: Statement, root: Element) -> Element | ConfigRef
 # A first word that the shell does not know, and what the author may have meant.
 
 _INNER_KEYWORDS = TERMINATORS | {"to", "select", "docker", "podman", "network", "storage"}
+"""Keywords that occur only inside a statement."""
 _LOG_LEVELS = frozenset({"warning:", "error:", "info:", "debug:", "notice:"})
 """The first words of log messages that may have been captured along with the output of `crm configure
 show`."""
@@ -221,6 +223,7 @@ def reject_keyword(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
     lower = text.lower()
     if lower in _LOG_LEVELS:
         cursor.fail("message of the shell between the statements", "", 0)
+    # The parser turns non-ASCII characters into character references, and 65279 is U+FEFF.
     if text.startswith("&#65279;"):
         cursor.fail("byte order mark before the first statement", "", 0)
     if lower in _COMMANDS:

@@ -51,6 +51,7 @@ def read_defaults(cursor: Cursor) -> Element:
 def _read_option_set(cursor: Cursor, nvset: Element) -> Element:
     if id := cursor.head_id():
         nvset.attributes["id"] = id
+    # This is `$id=ID` or `$id-ref=ID`, as the name of the attribute and its value.
     elif id_attribute := cursor.id_or_reference():
         nvset.attributes[id_attribute[0]] = id_attribute[1]
     nvset.head_end = max(nvset.head_end, cursor.words[cursor.at - 1].end)
@@ -90,18 +91,18 @@ _NO_TARGET = "@@"
 
 
 class _FencingTarget(NamedTuple):
-    """The target of a fencing level. `attributes` name it in the CIB.
-
-    The shell numbers the levels separately for each value of `counted`: the node, the pattern, or the name
-    of the node attribute without its value."""
+    """The target of a fencing level. `attributes` name it in the CIB."""
 
     attributes: dict[str, Value]
     counted: str
+    """The key under which the shell numbers the levels: the node, the pattern, or the name of the node
+    attribute without its value."""
 
 
 def read_topology(cursor: Cursor) -> Element:
     topology = cursor.begin("fencing-topology", 0)
     target = _FencingTarget({}, _NO_TARGET)
+    # Each level is a target and the index of the word that lists its devices.
     levels: list[tuple[_FencingTarget, int]] = []
     while cursor.more:
         if match := cursor.match(_ATTRIBUTE_TARGET):
@@ -132,6 +133,7 @@ def _new_level(cursor: Cursor, target: _FencingTarget, index: int, number: int) 
     """Returns a `<fencing-level>` whose devices are the word with the index `number`."""
     word = cursor.words[number]
     level = Element("fencing-level", cursor.source, word.start, word.end)
+    # Only the order of the attributes differs: `target` comes first, and the other kinds of target last.
     if "target" in target.attributes:
         level.attributes.update(target.attributes)
     level.attributes["index"] = Value(str(index))
@@ -357,6 +359,7 @@ def _read_legacy_right(cursor: Cursor) -> Element:
         text = argument
         if kind in SHORTCUTS:
             expanded = expand_shortcut(kind, argument if colon else None)
+            # A shortcut counts as `xpath:...`. An invalid one gets no colon, which ends the loop.
             kind, colon, text = "xpath", ":" if expanded is not None else "", expanded or ""
         if not colon or kind not in allowed:
             break
@@ -367,9 +370,10 @@ def _read_legacy_right(cursor: Cursor) -> Element:
         allowed.remove(kind)
         if kind == "attribute":
             break
-        for other in ("ref", "tag") if kind == "xpath" else ("xpath",):
-            if other in allowed:
-                allowed.remove(other)
+        # An xpath cannot be combined with `ref` or `tag`.
+        for excluded in ("ref", "tag") if kind == "xpath" else ("xpath",):
+            if excluded in allowed:
+                allowed.remove(excluded)
     return cursor.end(element)
 
 

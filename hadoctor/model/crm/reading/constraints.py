@@ -47,6 +47,7 @@ def read_order(cursor: Cursor) -> Element:
 
 def read_ticket(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_ticket")
+    # A ticket is written like a score: a word that ends in a colon.
     ticket = cursor.need(SCORE, "a ticket with ':'", "TICKET: RSC")
     constraint.attributes["ticket"] = cursor.part(ticket)
     if policy := _take_final_option(cursor, _LOSS_POLICY):
@@ -64,6 +65,7 @@ def _take_final_option(cursor: Cursor, pattern: re.Pattern[str]) -> Value | None
         return None
     cursor.count = number
     word = cursor.words[number]
+    # The last argument is the offset at which the name of the option starts.
     return Value(match[1], *word.place(*match.span(1)), word.place(0, 0)[0])
 
 
@@ -95,8 +97,8 @@ def _read_simple_resource(cursor: Cursor, constraint: Element, name: str, qualif
     constraint.attributes[name] = resource
     if word is None or not word.text:
         return
-    schema = cursor.dialect.lists
-    known = schema.roles if qualifier == "role" else schema.actions
+    schema_values = cursor.dialect.lists
+    known = schema_values.roles if qualifier == "role" else schema_values.actions
     wanted = cursor.dialect.role(word.text, qualifier)
     stored = canonical_spelling(wanted, known)
     if stored:
@@ -181,12 +183,13 @@ FALSE_VALUES = ("no", "false", "off", "0")
 
 
 class _SetToken(NamedTuple):
-    """A word, or a bracket that is attached to a word. It starts at offset `i` of the word with the index
-    `number`."""
+    """A word, or a bracket that is attached to a word."""
 
     text: str
     number: int
+    """The index of the word in the statement."""
     i: int
+    """The offset of `text` in that word."""
 
 
 class _SetBuilder:
@@ -208,6 +211,7 @@ class _SetBuilder:
         self.all = True
         """Whether the current set requires all its members."""
         self.options: dict[str, Value] = {}
+        """The `sequential=` and `require-all=` options of the current set, as written."""
         self.bracket: _SetToken | None = None
         """The opening bracket that is not closed yet."""
         self.begin: _SetToken | None = None

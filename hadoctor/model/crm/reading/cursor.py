@@ -1,5 +1,5 @@
-"""Steps through the words of a crm statement, reads name-value pairs, and normalises statements that were
-typed in a session."""
+"""Steps through the words of a statement of the crm shell ("the shell"), reads name-value pairs, and
+normalises statements that were typed in a session."""
 
 from __future__ import annotations
 
@@ -17,11 +17,13 @@ from hadoctor.syntax.element import NO_CHILDREN, NOWHERE, Element, Value
 IDENTIFIER = re.compile(r"[A-Za-z0-9_#$-][^=]*")
 RESOURCE = re.compile(r"[A-Za-z_#$][^=]*")
 SCORE = re.compile(r"([^:]+):")
+"""A word that ends in a colon. The text before the colon is not checked here."""
 _DESCRIPTION = re.compile(r"description=(.+)", re.IGNORECASE)
 _ID = re.compile(r"\$id=(.*)", re.IGNORECASE)
 _HEAD_ID = re.compile(r"([\w-]+):")
 _ID_OR_REF = re.compile(r"(\$id-ref|\$id)=(.*)", re.IGNORECASE)
 _ATTRIBUTE_NAME = re.compile(r"(?:\{[^{}]*\})?[A-Za-z_][\w.-]*", re.ASCII)
+"""An attribute name that the shell can store. It may start with an XML namespace in braces."""
 
 
 class StatementError(Exception):
@@ -118,6 +120,8 @@ class Cursor:
     def whole(self, number: int | None = None) -> Value:
         """Returns a whole word as a value. The default is the word that was taken last."""
         word = self.words[self.at - 1 if number is None else number]
+        # `offsets` is None if the word appears in the source exactly as its text, without quotes or
+        # escapes.
         if word.offsets is None:
             return Value(word.text, word.start, word.end)
         return Value(word.text, *word.place(0, len(word.text)))
@@ -234,7 +238,9 @@ TERMINATORS = frozenset(
 )
 """The words that end a list by default. Case is ignored."""
 _PAIR_WITH_ID = re.compile(r"\$([^:=]+)(?::(.+))?=(.*)")
+"""`$ID=VALUE` or `$ID:NAME=VALUE`."""
 _REFERENCE = re.compile(r"@([^:]+)(?::(.+))?")
+"""`@ID` or `@ID:NAME`."""
 
 
 def read_pairs(
@@ -326,6 +332,7 @@ def _pair_with_id(cursor: Cursor, at: int, text: str, bare: bool) -> Element | N
     pair = Element("nvpair", cursor.source, word.start, word.end)
 
     def part(group: int, *, named: bool = False) -> Value:
+        # The offset of the name; -1 is NOWHERE.
         start = word.place(0, 0)[0] if named else -1
         return Value(match[group], *word.place(*match.span(group)), start)
 
@@ -352,6 +359,7 @@ def normalise_typed(statement: Statement, keywords: tuple[str, ...]) -> Statemen
     words = list(statement.words)
     first = words[0].text.lower()
     if first not in keywords:
+        # The shell accepts an abbreviation if it matches only one keyword and no other command.
         known = {*keywords, *COMMANDS, *_ALIASES}
         candidates = {_ALIASES.get(word, word) for word in known if word.startswith(first)}
         if first in _ALIASES:
@@ -359,6 +367,7 @@ def normalise_typed(statement: Statement, keywords: tuple[str, ...]) -> Statemen
         if len(candidates) == 1 and candidates <= {*keywords} and first:
             words[0] = _replace_text(words[0], candidates.pop())
     if len(words) > 1 and words[1].text.startswith("id="):
+        # Drop the three characters of `id=`.
         words[1] = _drop_prefix(words[1], 3)
     return statement._replace(words=tuple(words))
 
@@ -373,6 +382,8 @@ def with_unit(text: str, dialect: Dialect) -> str:
 
 def _replace_text(word: CrmWord, text: str) -> CrmWord:
     """Returns a word with a different text at the same position."""
+    # The new text may be longer than the written word. So its last character is located at the end of the
+    # word, and all others at the start.
     return CrmWord(
         text, word.start, word.end, (*(word.start,) * (len(text) - 1), word.end - 1, word.end)
     )

@@ -107,6 +107,7 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
     cursor.at += 1
     if not parts[-1].text:
         cursor.fail(f"the agent '{text}' has no type", _AGENT_FORM, at)
+    # Complete the parts to class, provider and type.
     if len(parts) == 1:
         is_fence_agent = cursor.dialect.crmsh.since("4.6.1") and text.startswith("fence_")
         parts.insert(0, Value("stonith" if is_fence_agent else "ocf"))
@@ -151,8 +152,8 @@ def read_lists(
 
 
 def _can_start_list(text: str, names: Mapping[str, str], ends: frozenset[str]) -> bool:
-    """Returns whether a list that omits its keyword can begin with this word. Usually it cannot, because
-    the word starts the next operation."""
+    """Returns whether a list that omits its keyword can begin with this word. It cannot begin with the
+    keyword of another list, nor with a word in `ends` other than `rule`."""
     lower = text.lower()
     return (lower not in ends or lower == "rule") and not _match_keyword(text, names)
 
@@ -160,8 +161,9 @@ def _can_start_list(text: str, names: Mapping[str, str], ends: frozenset[str]) -
 def _match_keyword(text: str, names: Mapping[str, str]) -> str | None:
     """Returns the keyword that the shell reads a word as, or None.
 
-    For every keyword in `names` except the last, the shell only checks how the word begins. So it can read
-    `metadata=x` as `meta` and lose the rest of the word."""
+    The shell matches the word against a pattern such as `params|meta|utilization$`, in which only the last
+    keyword must reach the end of the word. So it reads `metadata=x` as `meta`, and loses the rest of the
+    word."""
     lower = text.lower()
     if lower in names:
         return lower
@@ -201,6 +203,7 @@ def read_operations(cursor: Cursor) -> Element:
         operations = cursor.begin("operations", first)
         operations.attributes[id_attribute[0].lower()] = id_attribute[1]
     else:
+        # A span without its first item, the source, is a start and an end.
         operations = Element("operations", cursor.source, *cursor.place(first)[1:])
     while cursor.more and cursor.keyword("op"):
         operations.children.append(_read_operation(cursor))
@@ -213,7 +216,8 @@ def _read_operation(cursor: Cursor) -> Element:
     op = cursor.begin("op", first)
     op.attributes["name"] = name
     known = cursor.dialect.lists.operation
-    # The shell adds no time units to a primitive that is based on a template.
+    # The shell adds no time units to a primitive that is based on a template, which is written as
+    # `primitive ID @TEMPLATE`.
     adds_units = cursor.dialect.session and not cursor.texts[2].startswith("@")
     if not adds_units:
         _read_operation_attributes(cursor, op, known)
@@ -260,8 +264,11 @@ def _add_default_interval(
     parameters: Element | None,
     first: int,
 ) -> None:
-    """Adds the default interval to an operation that has none, as the shell does. If the operation has a
-    parameter, the shell then rejects the added interval for coming after it."""
+    """Adds the default interval to an operation that has none, as the shell does. Since 4.4.2, it adds none
+    to a monitor.
+
+    The shell appends the interval to the words of the operation. Attributes must come before parameters, so
+    it then rejects an operation that has a parameter."""
     newer = cursor.dialect.crmsh.since("4.4.2")
     if "interval" in op.attributes or (newer and name == "monitor"):
         return
@@ -272,10 +279,10 @@ def _add_default_interval(
 
 def _reject_late_attribute(cursor: Cursor, name: str, parameters: Element, number: int) -> None:
     """Raises StatementError for an attribute of an operation that follows a parameter."""
-    other = parameters.children[0].get("name") or ""
+    first_parameter = parameters.children[0].get("name") or ""
     cursor.fail(
-        f"'{name}' must come before the parameter '{other}' of the operation",
-        f"op NAME {name}=... {other}=...",
+        f"'{name}' must come before the parameter '{first_parameter}' of the operation",
+        f"op NAME {name}=... {first_parameter}=...",
         number,
     )
 
@@ -350,6 +357,7 @@ def _read_bundle_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
     # If a part is named again, the shell extends it and moves it after the other parts.
     part = bundle.first(keyword)
     if part is None:
+        # A span without its first item, the source, is a start and an end.
         part = Element(keyword, cursor.source, *cursor.place(begin)[1:])
     else:
         bundle.children.remove(part)

@@ -135,6 +135,7 @@ _DATE_FIELDS = (
     "hours",
     "monthdays",
     "weekdays",
+    # This misspelling is the shell's own; Pacemaker calls the field `yeardays`.
     "yearsdays",
     "months",
     "weeks",
@@ -162,6 +163,7 @@ def read_date(cursor: Cursor) -> Element:
         index = cursor.take("a time")
         expression.attributes["end" if text.lower() == "lt" else "start"] = cursor.whole(index)
     elif text in ("in", "in_range"):
+        # A range needs two fields: `start`, and `end` or a duration. A specification needs one.
         _read_date_fields(cursor, expression, "duration", (*_RANGE_LIMITS, *date_fields(cursor)), 2)
     elif text in ("spec", "date_spec"):
         _read_date_fields(cursor, expression, "date_spec", date_fields(cursor), 1)

@@ -123,6 +123,7 @@ def ensure_node(cib: Cib, name: Word) -> Element:
 
 _DEFAULTS_SET_TAG = "meta_attributes"
 _MAX_NAME_LENGTH_IN_ID = 20
+"""pcs uses only this many characters of a name in the id of a default's nvpair."""
 DefaultsHandler = Callable[[Cib, Invocation, str], None]
 
 
@@ -154,7 +155,8 @@ def update_defaults_old_form(cib: Cib, invocation: Invocation, tag: str) -> None
         raise unexpected_word(first, ("config", "set", "update"), "expected NAME=VALUE")
     update_defaults(cib, invocation, tag)
     instead = f"resource {'op ' if tag == 'op_defaults' else ''}defaults update NAME=VALUE"
-    # The fix only inserts a word, so that the value may be anything.
+    # `at` ends before the `=`. A fix then only puts `update` before the name, and need not quote the value
+    # again.
     at = first.at._replace(end=first.at.source.data.index(b"=", first.at.start))
     old = OldForm(at, "'defaults' without 'update'", "0.12", instead, f"update {at.text}")
     cib.notices.old_forms.append(old)
@@ -216,6 +218,7 @@ def _set_defaults(cib: Cib, nvset: Element, settings: Sequence[PcsPair]) -> None
 # Fencing levels.
 
 _TARGET_ATTRIBUTES = {"node": "target", "": "target", "regexp": "target-pattern"}
+"""The CIB attribute for each prefix in `node%NAME`, `NAME` and `regexp%PATTERN`."""
 
 
 @command("stonith level add")
@@ -280,7 +283,7 @@ def _join_devices(cib: Cib, words: Sequence[Word]) -> Word:
 def _level_selectors(cib: Cib, words: Sequence[Word]) -> list[dict[str, Word]]:
     """Returns the alternative sets of attributes that select the levels to remove. In the old form, the
     first word may be a target or a device, so there are two alternatives."""
-    (_, bare), *parts = split_at_keywords(words, "target", "stonith")
+    (_, words_without_keyword), *parts = split_at_keywords(words, "target", "stonith")
     wanted: dict[str, Word] = {}
     for keyword, arguments in parts:
         if keyword and arguments:
@@ -290,15 +293,24 @@ def _level_selectors(cib: Cib, words: Sequence[Word]) -> list[dict[str, Word]]:
                 if is_target
                 else {"devices": _join_devices(cib, arguments)}
             )
-    if not bare:
+    if not words_without_keyword:
         return [wanted]
     what = "a target or device without a keyword"
-    old = OldForm(span_of_words(bare[0], bare), what, "0.12", "target NODE stonith DEVICE")
+    old = OldForm(
+        span_of_words(words_without_keyword[0], words_without_keyword),
+        what,
+        "0.12",
+        "target NODE stonith DEVICE",
+    )
     cib.notices.old_forms.append(old)
-    devices = {"devices": _join_devices(cib, bare[1:])} if bare[1:] else {}
+    devices = (
+        {"devices": _join_devices(cib, words_without_keyword[1:])}
+        if words_without_keyword[1:]
+        else {}
+    )
     return [
-        _parse_target(bare[0]) | devices,
-        {"devices": Word(",".join(word.text for word in bare), old.at)},
+        _parse_target(words_without_keyword[0]) | devices,
+        {"devices": Word(",".join(word.text for word in words_without_keyword), old.at)},
     ]
 
 
@@ -341,6 +353,7 @@ def update_tag(cib: Cib, invocation: Invocation) -> None:
         cib.remove(old)
     ids = [child.id for child in tag.children]
     neighbour = before or after
+    # Insert at the neighbour's index for --before, one further for --after, and otherwise at the end.
     index = (
         ids.index(neighbour.text) + (not before)
         if neighbour and neighbour.text in ids
@@ -365,11 +378,12 @@ _ALERT_LISTS = {"options": "instance_attributes", "meta": "meta_attributes"}
 
 
 class _AlertSettings(NamedTuple):
-    """The settings of an alert or recipient: `own` holds its attributes, and `lists` its pairs by the tag
-    of their list."""
+    """The settings of an alert or recipient."""
 
     own: dict[str, Word | None]
+    """The XML attributes of the element. None removes one."""
     lists: dict[str, list[PcsPair]]
+    """The pairs, by the tag of their list."""
 
     def store(self, cib: Cib, element: Element) -> None:
         cib.update(element, self.own)
@@ -435,6 +449,7 @@ def delete_alert_or_recipient(cib: Cib, invocation: Invocation) -> None:
 _SCOPES = {"xpath": "xpath", "id": "reference"}
 _ASSIGNEE_TAGS = {"user": "acl_target", "group": "acl_group"}
 Permission = tuple[Span, Word, Attributes]
+"""The span of a permission, its kind (read, write or deny), and the attribute for its scope."""
 
 
 @command("acl role create")
@@ -465,6 +480,7 @@ def add_permission(cib: Cib, invocation: Invocation) -> None:
 
 def _parse_permissions(words: Sequence[Word]) -> list[Permission]:
     permissions: list[Permission] = []
+    # A permission is three words: the kind, `xpath` or `id`, and the value.
     for start in range(0, len(words), 3):
         kind, *scope_words = words[start : start + 3]
         if len(scope_words) < 2 or scope_words[0].text.lower() not in _SCOPES:

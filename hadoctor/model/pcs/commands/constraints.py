@@ -114,6 +114,8 @@ def _replace_location(cib: Cib, invocation: Invocation, attributes: Attributes) 
     added = cib.add(cib.section("constraints"), "rsc_location", invocation.at, attributes)
     if old := cib.duplicate_location(added):
         cib.remove(old)
+        # Only the first such constraint is indexed. An empty update indexes the new one in place of the
+        # old.
         cib.update(added, {})
     return added
 
@@ -191,6 +193,7 @@ def _parse_action_and_resource(
 ) -> tuple[Word | str, Word, Sequence[Word]]:
     """Parses `[ACTION] RESOURCE`. Returns the action, the resource and the remaining words."""
     has_action = bool(words) and words[0].text in _ACTIONS
+    # As a number, `has_action` is the index of the resource.
     if len(words) <= has_action:
         raise NotUnderstoodError("a resource is missing", invocation.at)
     return words[0] if has_action else "start", words[has_action], words[has_action + 1 :]
@@ -202,6 +205,7 @@ def add_colocation(cib: Cib, invocation: Invocation) -> None:
     texts = [word.text for word in words]
     if len(words) < 2 or texts[-1] == "with":
         raise NotUnderstoodError("a resource is missing", invocation.at)
+    # `with` is word 2 in `ROLE RSC with ...` and word 1 in `RSC with ...`. 0 means the old form `RSC RSC`.
     with_index = next((index for index in (2, 1) if texts[index : index + 1] == ["with"]), 0)
     if not with_index and len(words) > 2 and not _is_score_or_option(words[2]):
         raise unexpected_word(words[1], ("with",), "expected 'with'")
@@ -336,6 +340,7 @@ def _set_constraint_id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
     texts = [[word.text for word in members] for members in names]
     if cib.targets.pcs.before("0.10"):
         return f"pcs_rsc_{kind}" + "".join("_".join(("_set", *text)) for text in texts)
+    # pcs takes the first and last character of each of the first three members.
     abbreviations = [text[:1] + text[-1:] for members in texts for text in members]
     return f"{kind}_set_{''.join(abbreviations[:3])}"
 
@@ -363,8 +368,8 @@ def delete_rule(cib: Cib, invocation: Invocation) -> None:
 
 @command("constraint colocation delete", "constraint colocation remove")
 def delete_colocation(cib: Cib, invocation: Invocation) -> None:
-    other = require_argument(invocation, 1, "a resource")
-    names = {invocation.words[0].text, other.text}
+    second_resource = require_argument(invocation, 1, "a resource")
+    names = {invocation.words[0].text, second_resource.text}
     for constraint in _find_constraints(cib, "rsc_colocation"):
         if {constraint.get("rsc"), constraint.get("with-rsc")} == names:
             cib.remove(constraint)

@@ -34,6 +34,7 @@ _TOTEM_PREFIXES = {
     "compression": "knet_compression_",
     "crypto": "crypto_",
 }
+"""For each keyword of a command, the prefix that its options get in the totem section."""
 _KNET_OPTIONS = (
     "link_priority ping_interval ping_precision ping_timeout pong_count transport".split()
 )
@@ -55,7 +56,8 @@ def record_addresses(cib: Cib, invocation: Invocation) -> None:
     """Records the address of each host, which later commands use as its default address."""
     for name, options in _parse_hosts(invocation.words):
         for address in _addresses(options):
-            # A port in the address belongs to pcsd, so it is dropped.
+            # The address is `HOST`, `HOST:PORT` or `[IPV6]:PORT`. The port belongs to pcsd, so it is
+            # dropped.
             host = address.text.lstrip("[").partition("]")[0]
             host = host.partition(":")[0] if address.text.count(":") == 1 else host
             cib.confs.addresses[name.text] = address.with_text(host)
@@ -106,6 +108,7 @@ def _setup_0_10(cib: Cib, invocation: Invocation) -> CorosyncConf:
         )
     taken = {number.text for _, options in links if (number := _link_number(options))}
     free = (str(number) for number in LINK_NUMBERS if str(number) not in taken)
+    # A link without a number gets the lowest free one, or the first invalid one if none is free.
     for place, options in links:
         _set_link(
             conf,
@@ -180,6 +183,7 @@ def _setup_0_9(cib: Cib, invocation: Invocation) -> CorosyncConf:
         )
 
     totem = conf.totem
+    # pcs 0.9 writes `secauth: off` unless the command has `--encryption 1`. An empty value writes nothing.
     totem.set(
         generated_setting(
             "secauth", "" if setting("", "encryption").value.text == "1" else "off", at
@@ -209,6 +213,8 @@ def _setup_0_9(cib: Cib, invocation: Invocation) -> CorosyncConf:
             interface.set(setting("mcastport", f"mcastport{ring}", "5405"))
             interface.set(setting("ttl", f"ttl{ring}"))
         totem.sections.append(interface)
+    # A fix only removes `--name`. That is enough if the name comes before the nodes, and the command has no
+    # other syntax of pcs 0.9.
     is_fixable = _OLD_SETUP_OPTIONS.isdisjoint(invocation.options) and all(
         word.at.start > name_option.at.start and "," not in word.text for word in invocation.words
     )

@@ -32,16 +32,16 @@ from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 @command("resource group add")
 def add_to_group(cib: Cib, invocation: Invocation) -> None:
     require_argument(invocation, 1, "the resource")
-    name, *names = invocation.words
+    group_name, *member_names = invocation.words
     before, after = option_value(invocation, "--before"), option_value(invocation, "--after")
     members = [
         member
-        for name in names
+        for name in member_names
         if (member := resources.require_resource(cib, invocation, name, "primitive"))
     ]
     if members:
         resources.place_in_group(
-            cib, resources.ensure_group(cib, name, invocation.at), members, before, after
+            cib, resources.ensure_group(cib, group_name, invocation.at), members, before, after
         )
 
 
@@ -50,6 +50,7 @@ def ungroup(cib: Cib, invocation: Invocation) -> None:
     group = cib.named(require_argument(invocation, 0, "the group"), "group")
     if group is None:
         return
+    # A command that names no members removes all of them. The dict is an ordered set.
     leaving = {} if invocation.words[1:] else dict.fromkeys(resources.members(group))
     for name in invocation.words[1:]:
         if (member := cib.named(name)) and cib.parent(member) is group:
@@ -62,8 +63,10 @@ def ungroup(cib: Cib, invocation: Invocation) -> None:
 def _remove_from_group(cib: Cib, group: Element, leaving: list[Element]) -> None:
     """Moves members out of a group, and removes the group if it is left empty. The only member of a cloned
     group takes the group's place in the clone."""
-    alone = bool(leaving) and resources.outermost_wrapper(cib, leaving[0]) is not leaving[0]
-    parent = cib.parent(group) if alone else cib.section("resources")
+    is_only_member = (
+        bool(leaving) and resources.outermost_wrapper(cib, leaving[0]) is not leaving[0]
+    )
+    parent = cib.parent(group) if is_only_member else cib.section("resources")
     for member in leaving:
         cib.move(member, parent)
     if group.first("primitive") is None:
@@ -138,6 +141,7 @@ def unclone(cib: Cib, invocation: Invocation) -> None:
     ancestors = resources.enclosing_resources(cib, resource)
     if not ancestors or ancestors[-1].tag not in CLONES:
         return
+    # A member of a cloned group with other members only leaves that group. Otherwise the clone is removed.
     if resources.outermost_wrapper(cib, resource) is resource:
         _remove_from_group(cib, ancestors[0], [resource])
     else:
@@ -152,6 +156,7 @@ _MAPPING_TAGS = {
     "port-map": ("network", "port-mapping"),
     "storage-map": ("storage", "storage-mapping"),
 }
+"""For each keyword of a mapping, the tag of its parent and its own tag."""
 
 
 class _BundlePart(NamedTuple):
@@ -161,6 +166,7 @@ class _BundlePart(NamedTuple):
     words: list[Word]
     """The type of the container, or the ids of the mappings to remove."""
     values: list[PcsPair]
+    """The `NAME=VALUE` arguments."""
     at: Span
 
 
@@ -173,6 +179,7 @@ def _parse_bundle_parts(words: Sequence[Word]) -> list[_BundlePart]:
             if arguments:
                 raise NotUnderstoodError("expected container, network or a map", arguments[0].at)
             continue
+        # Without arguments, "=" makes the tests below find no positional word.
         first = arguments[0].text if arguments else "="
         positional: list[Word] = []
         values = arguments
@@ -187,7 +194,8 @@ def _parse_bundle_parts(words: Sequence[Word]) -> list[_BundlePart]:
                 keyword.text, positional, parse_pairs(values), span_of_words(keyword, arguments)
             )
         )
-    # pcs creates the elements in this order.
+    # pcs creates the elements in this order: the container, which has its type in `words`, comes first, and
+    # storage last.
     return sorted(parts, key=lambda part: (part.keyword == "storage-map", not part.words))
 
 
@@ -293,7 +301,8 @@ def add_remote(cib: Cib, invocation: Invocation) -> None:
 def add_guest(cib: Cib, invocation: Invocation) -> None:
     resource, meta = _parse_guest(cib, invocation)
     if resource is not None:
-        # pcs takes the address that the node was authenticated with, which is usually its name.
+        # Since 0.10, pcs sets `remote-addr` by default. It takes the address that the node was
+        # authenticated with, which is usually its name.
         node = invocation.words[0]
         defaults = [implied_setting("remote-addr", node.text, node.at)] * cib.targets.pcs.since(
             "0.10"
@@ -359,6 +368,7 @@ def _find_node_resources(cib: Cib, node: Word, *settings: str) -> list[Element]:
     nvpairs = (
         referrer for referrer in cib.references_to(node.text) if referrer.get("name") in settings
     )
+    # The grandparent of an nvpair is the resource that owns its list.
     owners = (cib.find(node.text), *(cib.parent(cib.parent(nvpair)) for nvpair in nvpairs))
     primitives = list(
         dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive")

@@ -50,6 +50,7 @@ def _create_primitive(cib: Cib, invocation: Invocation, agent: Attributes) -> No
     name, type_, *arguments = invocation.words
     if "=" in type_.text:
         raise NotUnderstoodError("the id or the agent is missing", invocation.at)
+    # `--clone` and `--master` were parsed as options, but act as keywords. Put them back among the words.
     arguments += [invocation.options[old].name for old in _OLD_OPTIONS if old in invocation.options]
     arguments.sort(key=lambda word: word.at.start)
     (_, primitive_words), *wrappers = split_at_keywords(
@@ -182,12 +183,12 @@ def update(cib: Cib, invocation: Invocation) -> None:
                 if operation.get("role")
                 else None
             )
-            old = (
+            same_role_ops = (
                 op
                 for op in resources.operations_named(resource, operation.name.text)
                 if op.get("role") == role
             )
-            _add_operation(cib, resource, operation, next(old, None))
+            _add_operation(cib, resource, operation, next(same_role_ops, None))
 
 
 def _add_operation(
@@ -212,6 +213,7 @@ def add_operation(cib: Cib, invocation: Invocation) -> None:
     if primitive is None:
         return
     interval = resources.interval_seconds(operation.interval)
+    # An operation whose name is not in the text is one that pcs took from the agent.
     duplicates = (
         op
         for op in resources.operations_named(primitive, action.text)
@@ -219,7 +221,8 @@ def add_operation(cib: Cib, invocation: Invocation) -> None:
         and resources.interval_seconds(op.get("interval") or "") == interval
     )
     from_agent = next(duplicates, None)
-    # Only operations without an interval count, as the agent's monitor interval differs between releases.
+    # pcs refuses a second operation with the same name and interval. That is only reported for the interval
+    # 0, because the default interval of a monitor depends on the release of the agent.
     if from_agent is not None and not interval and _has_known_agent(primitive):
         message = f"pcs already gave '{primitive.id}' the agent's {action.text} operation"
         cib.refuse(f"{message}; change it with 'pcs resource update'", action.at)
@@ -305,7 +308,8 @@ def delete(cib: Cib, invocation: Invocation) -> None:
             resources.check_command_fits(cib, invocation, resource, name.at)
             resources.delete(cib, resource)
         else:
-            # Scripts clean up before they create, so a similar name need not be a typo.
+            # Scripts delete leftovers before they create resources. So the name is not reported as unknown,
+            # even if it resembles a defined one.
             cib.notices.elsewhere.append(name.at)
 
 

@@ -44,6 +44,7 @@ _SHOWING_COMMAND = (
 _CHANGING_COMMAND = (
     r" (?:add|create|update|set|unset|remove|delete|clear|prefers|avoids|rule|then)\b(?! *$)|\w=\S"
 )
+"""A command that changes the configuration: it has such a verb followed by an argument, or `NAME=VALUE`."""
 _MISSING_HEADINGS = {
     # pcs prints no heading for these commands, so one is added.
     "resource defaults": "Resources Defaults",
@@ -69,19 +70,21 @@ _READERS: dict[str, tuple[str, Reader]] = {
     "Alert": ("alerts", sections.add_alert),
     **dict.fromkeys(("User", "Role"), ("acls", sections.add_acl)),
 }
+"""For each kind of entry, its section in the CIB and the function that reads it."""
 
 
 class LoadedOutput(NamedTuple):
-    """The configuration that a paste shows.
-
-    `sure` says whether every line was understood. `hidden` names the parts of the configuration that the
-    paste does not show. `remarks` holds the user's comments, each with the lines that it applies to."""
+    """The configuration that a paste shows."""
 
     configuration: Element
     sure: bool
+    """Whether every line was understood."""
     hidden: HiddenParts
+    """The parts of the configuration that the paste does not show."""
     not_understood: tuple[Unchecked, ...]
+    """The lines that were not understood, and the constraints that pcs prints only in part."""
     remarks: tuple[Remark, ...]
+    """The user's comments, each with the lines that it applies to."""
 
 
 class _CommandOutput(NamedTuple):
@@ -146,6 +149,8 @@ def _split_outputs(
             outputs.append(_CommandOutput("config", []))
         if line.label == "Quorum":
             wanted = False
+        # Even without a prompt, a cluster name or a resource shows that the configuration resumes. `Group:`
+        # only counts if exactly one name follows it.
         elif not wanted and kind_of(line) in (
             "Cluster Name",
             "primitive",
@@ -171,6 +176,7 @@ def _parse_entries(output: _CommandOutput) -> list[OutlineEntry]:
     for command, heading in _MISSING_HEADINGS.items():
         if output.command.startswith(command):
             at = rows[0].at._replace(end=rows[0].at.start)
+            # The heading must be indented less than the rows, so that `parse_outline` nests them under it.
             flat = len({row.indent for row in rows}) == 1
             rows = [PcsOutputLine(rows[0].indent - (not flat), heading, (), at), *rows]
             return parse_outline(rows if not flat else [rows[0]._replace(indent=-1), *rows[1:]])
@@ -180,8 +186,9 @@ def _parse_entries(output: _CommandOutput) -> list[OutlineEntry]:
 def _is_complete(entries: Sequence[OutlineEntry]) -> bool:
     """Returns whether an output shows the whole configuration.
 
-    The properties are near the end, so they show that it was not cut short. Since 0.11.6 pcs prints only
-    the first property set, which must therefore be the default set."""
+    pcs prints the cluster name and the nodes first, and the properties near the end. An output that has all
+    three was not cut short. Since 0.11.6 pcs prints only the first property set. If that is not
+    `cib-bootstrap-options`, the main properties are missing."""
     kinds = {entry.kind: entry for entry in entries}
     properties = kinds.get("Cluster Properties")
     if properties is None or not {"Cluster Name", "Pacemaker Nodes"} <= kinds.keys():
@@ -256,7 +263,8 @@ def _add_cluster_name(cib: CibBuilder, entries: Sequence[OutlineEntry]) -> None:
 def _drop_truncated_resource(cib: CibBuilder, entries: list[OutlineEntry]) -> None:
     """Drops the last resource if the text seems to end in the middle of it.
 
-    pcs prints the operations of a resource last, and prints further sections after `Resources:`."""
+    pcs prints the operations of a resource last, so a resource without them is cut off. It also prints
+    further sections after `Resources:`, so a text that ends in that section is cut off too."""
     siblings = entries
     while siblings and siblings[-1].kind in ("Resources", "Group", "Clone", "Master", "Bundle"):
         siblings = siblings[-1].children
@@ -294,6 +302,8 @@ def _locate_comments(
     nested under it."""
     spans = {entry.at.start: entry.at for entry in entries}
     for entry in entries:
+        # Operations are rows of one entry. Each extends from the row with its name to the line break before
+        # the next operation.
         if entry.kind == "Operations":
             end = entry.end
             for row in reversed(entry.rows[1:]):

@@ -89,8 +89,8 @@ _MAX_DEPTH = 40
 
 
 class OutlineEntry:
-    """A line with the entries nested under it. `rows` holds the line itself and the lines that continue
-    it."""
+    """A line with the entries nested under it. `kind` is the result of `kind_of` for the line. `rows` holds
+    the line itself and the lines that continue it."""
 
     def __init__(self, kind: str, line: PcsOutputLine) -> None:
         self.kind = kind
@@ -98,6 +98,7 @@ class OutlineEntry:
         self.rows = [line]
         self.children: list[OutlineEntry] = []
         self.end = line.at.end
+        """The offset at which the entry ends, including its rows and children."""
         self.doubtful = False
         """Whether lost indentation leaves it unclear where this entry belongs."""
 
@@ -128,6 +129,7 @@ def line_shape(items: Sequence[Item]) -> str:
 
 def kind_of(line: PcsOutputLine) -> str:
     """Returns the kind of entry that a line starts, under the same name for all releases."""
+    # Remove the variable parts of labels such as `Target (node)`, `Level 1` and `Order Set Constraints`.
     label = re.sub(r" \(.*| \d+| Set(?= Constraints)", "", line.label)
     if label == "Resource" and any(isinstance(item, Parenthesized) for item in line.items):
         return "primitive"
@@ -140,7 +142,8 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
     """Nests the lines and returns the top-level entries. The text is `flat` if its indentation was lost."""
     flat = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
     flat &= len(lines) > 2 and lines[0].indent >= lines[1].indent
-    # From 0.11.3 on, pcs prints the ungrouped resources first.
+    # From 0.11.3 on, pcs prints the ungrouped resources first, so a resource after a group belongs to it.
+    # These releases are recognised by `Attributes: ID` on a line of its own.
     ungrouped_first = any(
         kind_of(line) == "Attributes" and line_shape(line.items) == "w" for line in lines
     )
@@ -152,6 +155,8 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
             _continues(path[-1], line, flat) or _can_contain(path[-1], entry, flat)
         ):
             path.pop()
+        # In flat text of an older release, a resource after a group member may or may not be in that group.
+        # It becomes a top-level entry, and is marked `doubtful`.
         if (
             flat
             and path
@@ -184,6 +189,7 @@ def _continues(entry: OutlineEntry, line: PcsOutputLine, flat: bool) -> bool:
         or not (flat or line.indent > entry.line.indent)
     ):
         return False
+    # The names under `Corosync Nodes` and `Pacemaker Nodes` are all on one line.
     if entry.kind.endswith(" Nodes") and len(entry.rows) > 1:
         return False
     return bool(re.fullmatch(_CONTINUATION_SHAPES[entry.kind], line_shape(line.items)))
@@ -192,6 +198,7 @@ def _continues(entry: OutlineEntry, line: PcsOutputLine, flat: bool) -> bool:
 def _can_contain(parent: OutlineEntry, entry: OutlineEntry, flat: bool) -> bool:
     if entry.kind not in _ALLOWED_CHILDREN.get(parent.kind, ()):
         return False
+    # These contain only one resource, and pcs prints it last.
     if parent.kind in ("Clone", "Master", "Bundle") and _last_child_is(parent, *RESOURCES):
         return False
     if flat:
@@ -228,10 +235,12 @@ class CibBuilder(Cib):
     def __init__(self, source: Source, targets: Targets) -> None:
         super().__init__(source, targets)
         self.skipped: list[Unchecked] = []
+        """The lines that were not understood, each with the reason."""
         self.left_out: list[Unchecked] = []
         """The constraints that were understood but are left out, because the output does not show enough of
         them."""
         self.nodes: dict[str, Element] = {}
+        """The `<node>` elements, by name."""
 
     def skip(self, why: str, at: Span) -> None:
         self.skipped.append(Unchecked(why, at))
@@ -395,6 +404,7 @@ def add_setting(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
         cib.update(owner, {"description": join_items(entry.items, entry)})
     elif entry.kind in LIST_TAGS:
         add_list(cib, owner, entry)
+        # A rule or a score is only useful to choose between several lists.
         if entry.children or owner.children[-1].get("score"):
             cib.skip("pcs prints only the first list of settings, but there may be more", entry.at)
     else:

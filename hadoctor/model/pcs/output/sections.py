@@ -98,6 +98,7 @@ def add_levels(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     target = {"target": as_word(item)}
     if isinstance(item, PcsPair) and "regexp" not in label:
         target = {"target-attribute": item.name, "target-value": item.value}
+    # If the label does not give the type of the target, characters that no node name has mean a pattern.
     elif "regexp" in label or ("(" not in label and re.search(r"[^\w.-]", target["target"].text)):
         target = {"target-pattern": as_word(item)}
     for level in entry.children:
@@ -113,6 +114,7 @@ def add_levels(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
 
 def add_tags(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     rows = entry.rows[1:]
+    # There must be exactly two indentations: one for the tags and one for their members.
     if rows and len({row.indent for row in rows}) != 2:
         raise NotUnderstoodError("without indentation, tags look like their members", entry.at)
     tag = parent
@@ -271,6 +273,7 @@ def _split_operations(entry: OutlineEntry) -> Iterator[list[Item]]:
     """Yields the items of each operation."""
     current: list[Item] = []
     for row in entry.rows:
+        # A row that starts with a word or with `name:` begins the next operation.
         if current and line_shape(row.items[:1]) in "w:":
             yield current
             current = []
@@ -364,7 +367,9 @@ def _match_words(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None
         return None
     return {
         group.replace("_", "-"): trim_word(
-            tokens[match.string.count(" ", 0, match.start(group))], "'"
+            # The number of spaces before a group is the index of its word.
+            tokens[match.string.count(" ", 0, match.start(group))],
+            "'",
         )
         for group, text in match.groupdict().items()
         if text
@@ -379,8 +384,10 @@ def _add_sentence(cib: CibBuilder, parent: Element, entry: OutlineEntry, section
         if captured is None or section not in ("", tag):
             continue
         attributes = _apply_verb(captured) | parse_options(entry.items)
+        # A constraint of a kind that requires no particular attribute is always complete.
         complete = _REQUIRED_ATTRIBUTES.get(tag, next(iter(captured))) in attributes
-        # Without its heading, "this then that" could be anything.
+        # Without a heading, options or quoted names, a line such as "this then that" could be ordinary
+        # prose.
         is_ambiguous = (
             not section and len(tokens) == len(entry.items) and "'" not in tokens[-1].text
         )
@@ -451,8 +458,8 @@ def _add_set_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, t
         if child.kind == "Resource Set":
             members = [
                 trim_word(word, "',")
-                for child in child.children
-                for word in plain_words(child.items)
+                for members_entry in child.children
+                for word in plain_words(members_entry.items)
             ]
             _add_members(cib, put(constraint, "resource_set", child), members)
     _add_rules(cib, constraint, [child for child in entry.children if child.kind != "Resource Set"])
@@ -471,8 +478,9 @@ def _add_set_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, t
 
 
 def _has_lost_order(resource_set: Element) -> bool:
-    """Returns whether the order of a sequential set may be lost, because its members are printed
-    alphabetically."""
+    """Returns whether the order of a sequential set may be lost. pcs sorts the members by name when it
+    prints this form, so members in that order may have another order in the CIB. It prints `sequential=0`
+    for a set whose order does not matter."""
     names = [member.id for member in resource_set.all("resource_ref")]
     return len(names) > 1 and names == sorted(names) and resource_set.get("sequential") != "0"
 
@@ -493,6 +501,8 @@ def _add_old_sets(cib: CibBuilder, constraint: Element, entry: OutlineEntry) -> 
         if as_word(items[start]).text == "setoptions":
             cib.update(constraint, parse_options(part))
             continue
+        # Without `setoptions`, the last set ends in two parentheses: its own id, and the id of the
+        # constraint.
         if len(part) > 1 and all(isinstance(item, Parenthesized) for item in part[-2:]):
             cib.update(constraint, parse_options([part.pop()]))
         at = items[start].at._replace(end=items[end - 1].at.end)

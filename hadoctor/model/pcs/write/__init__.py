@@ -110,7 +110,7 @@ def _in_creation_order(section: Element) -> Iterator[Element]:
         if child.id == BOOTSTRAP_SET_ID:
             yield copy_element(
                 child,
-                (child for child in child.children if child.get("name") not in SET_BY_THE_CLUSTER),
+                (pair for pair in child.children if pair.get("name") not in SET_BY_THE_CLUSTER),
             )
         else:
             yield child
@@ -147,6 +147,7 @@ def property_steps(nvset: Element, targets: Targets) -> Steps:
 
 def defaults_steps(nvset: Element, section: Element, pcs: Target) -> Steps:
     for_operations = section.tag == "op_defaults"
+    # Here and below, `[word] * condition` includes the word only if the condition is true.
     head = ["resource", *["op"] * for_operations, "defaults"]
     allow_only(nvset, ("score",), ("nvpair", "rule"))
     rules, settings = list(nvset.all("rule")), format_pairs(nvset)
@@ -157,8 +158,9 @@ def defaults_steps(nvset: Element, section: Element, pcs: Target) -> Steps:
     if rules[1:] or not pcs.since("0.10.7"):
         raise NoCommandError("this set of defaults")
     allowed = ["date_expression", "rsc_expression", *["op_expression"] * for_operations]
-    rule = [text for rule in rules for text in rule_arguments(rule, allowed, pcs)]
-    for text in rule:
+    rule_words = [text for rule in rules for text in rule_arguments(rule, allowed, pcs)]
+    for text in rule_words:
+        # No word of the rule may look like a keyword of the command, or like an option.
         require_word(text, ("meta", "rule"), "[^-].*")
     set_options = format_options(nvset, ("id", "score"))
     yield pcs_call(
@@ -167,7 +169,7 @@ def defaults_steps(nvset: Element, section: Element, pcs: Target) -> Steps:
         "create",
         *set_options,
         *with_keyword("meta", settings),
-        *with_keyword("rule", rule),
+        *with_keyword("rule", rule_words),
     )
 
 
@@ -187,16 +189,17 @@ def node_steps(element: Element) -> Steps:
             yield pcs_call("node", verb, name, *settings)
     yield from (Unwritable(child.span, unwritten.what) for child in unwritten.children)
     yield from (
-        Unwritable(element.place(name), f"the {name} of a node") for name in unwritten.attributes
+        Unwritable(element.place(attribute), f"the {attribute} of a node")
+        for attribute in unwritten.attributes
     )
     if element.get("type") == "ping":
         yield Unwritable(element.place("type"), "the type of a node")
 
 
 def fencing_level_steps(element: Element) -> Steps:
-    targets = ("target", "target-pattern", "target-attribute", "target-value")
-    allow_only(element, ("index", "devices", *targets))
-    name, pattern, attribute, value = map(element.get, targets)
+    target_attributes = ("target", "target-pattern", "target-attribute", "target-value")
+    allow_only(element, ("index", "devices", *target_attributes))
+    name, pattern, attribute, value = map(element.get, target_attributes)
     if attribute:
         target = f"attrib%{require_word(attribute)}={value or ''}"
     else:
@@ -213,8 +216,8 @@ def fencing_level_steps(element: Element) -> Steps:
 
 
 def tag_steps(element: Element, other_ids: Collection[str], pcs: Target) -> Steps:
-    """Yields the step for a tag. `other_ids` holds the ids of everything except resources, which pcs cannot
-    tag."""
+    """Yields the step for a tag. pcs can only tag resources, and `other_ids` holds the ids of all other
+    elements."""
     allow_only(element, (), ("obj_ref",))
     members = [require_word(member.id) for member in element.children]
     if not pcs.since("0.10.6") or not members or any(name in other_ids for name in members):
@@ -229,9 +232,9 @@ def alert_steps(element: Element) -> Steps:
     values = [recipient.get("value") for recipient in element.all("recipient")]
     for recipient in element.all("recipient"):
         head = ["recipient", "add", require_word(element.id)]
-        repeated = len(set(values)) < len(values)
+        has_duplicate_values = len(set(values)) < len(values)
         yield from _alert_or_recipient_steps(
-            recipient, head, ("value", "id", "description"), force=repeated
+            recipient, head, ("value", "id", "description"), force=has_duplicate_values
         )
 
 
@@ -283,8 +286,8 @@ _NEW_LIMIT_NAMES = {"master-max": "promoted-max", "master-node-max": "promoted-n
 
 
 def expand_configuration(configuration: Element, pcs: Target) -> Element:
-    """Returns an equivalent configuration that this release of pcs supports. Raises TooLargeError, because
-    nested references can multiply its size."""
+    """Returns an equivalent configuration that this release of pcs supports. Nested references can multiply
+    its size; raises TooLargeError if it gets too large."""
     return _Expansion(configuration, pcs).result()
 
 
@@ -307,10 +310,12 @@ class _Expansion:
             if pcs.since("0.11")
             else {new: old for old, new in _NEW_ROLE_NAMES.items()}
         )
+        """The spelling that this release of pcs uses, for each role name that it spells differently."""
 
     def result(self) -> Element:
         root = self.element(self.configuration, "", 0)
-        # In a constraint, a template represents its resources, just as a tag does.
+        # In a constraint or ACL, a template stands for the primitives that are based on it. The copy has no
+        # such templates, so a tag with the same id takes the place of each one that is referenced.
         sections = root.all("constraints", "acls")
         referenced = {
             value.text
@@ -354,6 +359,7 @@ class _Expansion:
 
     def children(self, child: Element, owner: str, parent: str, depth: int) -> Iterator[Element]:
         """Yields the elements that replace one child in the expanded copy."""
+        # "-" is not a valid id. An empty string would find an element that has no id.
         target = self.by_id.get((child.tag, child.get("id-ref") or "-"))
         if target is not None:
             resolved = self.element(target, owner or parent, depth)
@@ -414,15 +420,20 @@ class _Expansion:
     def promotable(self, clone: Element) -> Element:
         """Converts a promotable clone to the form of this release: pcs 0.9 supports only `<master>`, and
         later releases only `<clone>`."""
-        old = not self.pcs.since("0.10")
+        needs_master_tag = not self.pcs.since("0.10")
         sets = list(clone.all("meta_attributes"))
         flags = [
             pair for nvset in sets for pair in nvset.children if pair.get("name") == "promotable"
         ]
         promotable = any(boolean(pair.get("value") or "") for pair in flags)
-        if (clone.tag == "master") == old or (old and not promotable):
+        # Nothing changes if the tag is already right, or for an ordinary clone in pcs 0.9.
+        if (clone.tag == "master") == needs_master_tag or (needs_master_tag and not promotable):
             return clone
-        names = {new: old for old, new in _NEW_LIMIT_NAMES.items()} if old else _NEW_LIMIT_NAMES
+        names = (
+            {new: old for old, new in _NEW_LIMIT_NAMES.items()}
+            if needs_master_tag
+            else _NEW_LIMIT_NAMES
+        )
         for nvset in sets:
             kept = (pair for pair in nvset.children if pair not in flags)
             nvset.children = [
@@ -431,16 +442,16 @@ class _Expansion:
                 )
                 for pair in kept
             ]
-        clone.tag = "master" if old else "clone"
-        if not old:
+        clone.tag = "master" if needs_master_tag else "clone"
+        if not needs_master_tag:
             if not (without_rules := [nvset for nvset in sets if nvset.first("rule") is None]):
                 without_rules = [
                     _new_element("meta_attributes", clone, id=self.new_id(f"{clone.id}-meta"))
                 ]
                 clone.children += without_rules
-            name = self.new_id(f"{clone.id}-promotable")
+            pair_id = self.new_id(f"{clone.id}-promotable")
             without_rules[0].children.append(
-                _new_element("nvpair", clone, id=name, name="promotable", value="true")
+                _new_element("nvpair", clone, id=pair_id, name="promotable", value="true")
             )
         return clone
 

@@ -66,8 +66,8 @@ def _primitive_steps(
     )
     parameters, meta = unwritten.take("instance_attributes"), unwritten.take("meta_attributes")
     operations = _all_operation_words(primitive, unwritten)
-    # pcs demands its special commands for remote and guest nodes, but those also change the hosts, so the
-    # ordinary command is forced.
+    # For remote and guest nodes, pcs demands `cluster node add-remote` and `add-guest`. Those also change
+    # the hosts, so `resource create` is used with --force.
     remote = agent == "ocf:pacemaker:remote" or any(pair.startswith("remote-") for pair in meta)
     yield pcs_call(
         *("stonith" if is_device else "resource", "create", name, agent, *parameters),
@@ -89,6 +89,8 @@ def _agent_name(primitive: Element) -> str:
     known = standard in ("ocf", "systemd", "service", "lsb", "stonith")
     if not known or (standard == "ocf") != (provider is not None):
         raise NoCommandError(f"this agent of class {standard}")
+    # `names` holds the provider and the type. "_" lets a missing provider pass the check, and is not
+    # printed.
     names = [
         require_word(name, pattern=r"\w[\w.@/+-]*")
         for name in (provider or "_", primitive.get("type"))
@@ -179,9 +181,11 @@ def _bundle_steps(bundle: Element, pcs: Target) -> Steps:
         allow_only(part, names.split(), _BUNDLE_PARTS)
         if settings := format_options(part, names.split()):
             words += [*keywords.split(), *settings]
+    # The container must be the first part after the four words `resource bundle create ID`.
     if "container" not in words[4:5]:
         raise NoCommandError("this kind of container")
     yield pcs_call(*words, *with_keyword("meta", unwritten.take("meta_attributes")))
+    # pcs needs --force for a primitive in a bundle whose Pacemaker Remote the cluster cannot reach.
     reachable = any(part.get("control-port") or part.get("ip-range-start") for part in parts)
     for primitive in bundle.all("primitive"):
         yield from _primitive_steps(primitive, pcs, "bundle", bundle.id, force=not reachable)
@@ -211,11 +215,15 @@ class ConstraintWriter:
         self.pcs = pcs
         elements = list(configuration.walk())
         self.tags = {element.id for element in elements if element.tag in ("tag", "template")}
+        """The ids of the tags and templates."""
         clones = (element for element in elements if element.tag in ("clone", "master", "bundle"))
         self.cloned = {part.id for clone in clones for part in clone.walk() if part is not clone}
+        """The ids of everything inside a clone or bundle. pcs needs --force for a constraint on those."""
         groups = (element for element in elements if element.tag == "group")
         self.groups = {member.id: group.id for group in groups for member in group.all("primitive")}
+        """The id of the group of each grouped primitive."""
         self.seen: set[tuple[str | None, ...]] = set()
+        """The kind, node and resources of each earlier constraint. pcs needs --force for a duplicate."""
 
     def steps(self, constraint: Element) -> Steps:
         names = [
@@ -269,6 +277,7 @@ class ConstraintWriter:
             require_word(constraint.get("score"), pattern=_SCORE),
         )
         extra = format_options(constraint, ("resource-discovery", "role"))
+        # `prefers` and `avoids` take no id or options, so they only fit if pcs would generate the same id.
         if constraint.id in ("", f"location-{resource}-{node}-{score}") and not extra:
             verb, amount = ("avoids", score[1:]) if score[0] == "-" else ("prefers", score)
             words = [resource, verb, node if amount == "INFINITY" else f"{node}={amount}"]
@@ -284,10 +293,13 @@ class ConstraintWriter:
         for rule in constraint.children:
             if rule.get("score-attribute") is None:
                 require_word(rule.get("score"), pattern=_SCORE)
+            # This only checks the role: an unset one passes as "Promoted", and Started and Stopped are
+            # refused.
             require_word(rule.get("role") or "Promoted", ("started", "stopped"), _ROLE)
             settings = format_options(rule, ("role", "score", "score-attribute"))
             words = rule_arguments(rule, ("expression", "date_expression"), self.pcs)
             yield self._command([*head, *settings, *words], force)
+            # Further rules are added to the constraint that the first command has created.
             head = ["rule", "add", constraint.id]
 
 

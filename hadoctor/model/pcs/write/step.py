@@ -187,6 +187,8 @@ _RULE_KEYWORDS = (
     *("resource", "op", *_COMPARISONS, *_VALUE_PATTERNS),
 )
 _TOKEN = r"-\d+|[^\s()='\"-][^\s()='\"]*"
+"""A word that pcs reads as one token of a rule: a negative number, or a word without spaces, parentheses,
+quotes or `=` that does not start with `-`."""
 _DURATION_FIELDS = ("years", "months", "weeks", "hours")
 _DATE_SPEC_FIELDS = (*_DURATION_FIELDS, "monthdays", "weekdays", "yeardays", "weekyears")
 """The fields that all releases of pcs know."""
@@ -211,6 +213,7 @@ def _rule_words(rule: Element, allowed: Collection[str], pcs: Target) -> list[st
             raise NoCommandError("the options of a nested rule")
         else:
             words += [operator, "(", *_rule_words(child, allowed, pcs), ")"]
+    # Every operand was added after an operator, so the first operator is dropped.
     return words[1:]
 
 
@@ -245,6 +248,7 @@ def _expression_words(element: Element, pcs: Target) -> list[str]:
             kind in ("integer", "number") and not pcs.since("0.10.7")
         ):
             raise NoCommandError(f"the type {kind}")
+        # The type goes between the operator and the value.
         words[2:] = [kind, require_word(words[2], pattern=_VALUE_PATTERNS[kind])]
     return words
 
@@ -274,6 +278,7 @@ def _date_fields(element: Element, names: tuple[str, ...]) -> list[str]:
     for child in element.children:
         allow_only(child, names)
     fields = [field for child in element.children for field in format_options(child, names)]
+    # Without any fields, the empty word makes `require_word` raise NoCommandError.
     return [require_word(field, pattern=r"\w+=\d+(-\d+)?") for field in fields or [""]]
 
 
