@@ -32,6 +32,8 @@ class LoadedCib(NamedTuple):
     """The result of reading CIB XML. `refusals` are the errors in it."""
 
     root: Element | None
+    """The root element; for a fragment, the `<configuration>` that was put around it. None if the text has
+    no element."""
     cib: Element | None
     """None if the text begins with `<configuration>`."""
     configuration: Element | None
@@ -45,6 +47,7 @@ class LoadedCib(NamedTuple):
 
     @property
     def accepted(self) -> bool:
+        """Returns whether Pacemaker accepts the CIB. Text that it only drops does not prevent that."""
         return not any(refusal.refused for refusal in self.refusals)
 
 
@@ -108,6 +111,7 @@ def schema_version_of_cib(cib: Element | None, targets: Targets) -> str | None:
 def _schema_refusals(
     cib: Element | None, configuration: Element, targets: Targets
 ) -> list[ConfigRefusal]:
+    # Imported here, so that the tables of the schema are loaded only when a CIB is validated.
     from hadoctor.model.cib.schema import validate
 
     version = schema_version_of_cib(cib, targets)
@@ -182,6 +186,7 @@ def newest_schema(target: Target) -> str:
 
 
 def feature_set(target: Target) -> str:
+    """Returns the value of `crm_feature_set` that a release of Pacemaker writes."""
     return next(features for features, since in _FEATURE_SETS if target.since(since))
 
 
@@ -206,8 +211,8 @@ def first_release_with_feature_set(features: Release) -> Release:
 def may_have_features_of(target: Target, since: Release) -> bool:
     """Returns whether the target may have a schema or feature set that was added in the release `since`.
 
-    Distributions backport both within a series, so the third number of the release counts only if the user
-    specified it."""
+    Distributions backport both within a series such as 2.1. So only the series (the first two numbers) is
+    compared, unless the user asked for an exact release."""
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 

@@ -53,13 +53,13 @@ def _children_and_comments(element: Element) -> list[Element | str]:
         return list(element.children)
     content: list[Element | str] = []
     comments = sorted(element.comments, key=lambda comment: comment.before)
-    used = 0
+    next_comment = 0
     for index, child in enumerate(element.children):
-        while used < len(comments) and comments[used].before <= index:
-            content.append(_format_comment(comments[used].text))
-            used += 1
+        while next_comment < len(comments) and comments[next_comment].before <= index:
+            content.append(_format_comment(comments[next_comment].text))
+            next_comment += 1
         content.append(child)
-    content.extend(_format_comment(comment.text) for comment in comments[used:])
+    content.extend(_format_comment(comment.text) for comment in comments[next_comment:])
     return content
 
 

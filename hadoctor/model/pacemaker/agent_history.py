@@ -127,7 +127,9 @@ def required_parameters(cls: str, provider: str, type: str) -> tuple[str, ...]:
 
 
 def has_complete_history(agent: Agent) -> bool:
-    """Returns whether the parameters of all releases of the agent are known."""
+    """Returns whether the parameters of all releases of the agent are known. `_OTHER_RELEASE_PARAMETERS`
+    covers only the agents of resource-agents and of Pacemaker, and not their copies under other
+    providers."""
     return not agent.original and agent.package.startswith(("resource-agents ", "pacemaker"))
 
 
@@ -147,16 +149,21 @@ def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
     A name that only adds a number or a word to a known name is probably the user's own agent."""
     agent = agents.agent(cls, provider, type)
     if agent is not None:
+        # The type is known, but under another provider. Report only a provider that looks like a typo of
+        # that one.
         is_typo = agent.is_presumed_copy and _is_within_one_typo(
             provider.lower(), agent.original.split(":")[1]
         )
         return agent.original if is_typo else None
+    # The agent may exist: it is from another release, or from a provider whose agents are unknown.
     if type in OTHER_AGENT_TYPES or (
         cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")
     ):
         return None
+    # A fence agent that was given the class ocf.
     if cls == "ocf" and agents.agent("stonith", "", type) is not None:
         return f"stonith:{type}"
+    # Other names belong to plugins such as those of cluster-glue, which are not all known.
     if cls == "stonith" and not type.lower().startswith("fence"):
         return None
     suggestion = agents.suggest_agent(cls, provider, type)
@@ -171,11 +178,15 @@ def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
     known_type = suggestion.rpartition(":")[2]
     if known_type.lower() == type.lower():
         return suggestion
+    # `suffix` is what the longer name adds to the shorter one. It equals `longer` if the names begin
+    # differently.
     longer, shorter = sorted((known_type, type), key=len, reverse=True)
     suffix = longer.removeprefix(shorter)
     digits = {char for char in known_type if char.isdigit()}
+    # Names with different digits, such as IPaddr2 and IPaddr3, are different agents.
     if digits != {char for char in type if char.isdigit()}:
         return None
+    # A very short name resembles too many others, and a suffix such as `-x` or `_` is no typo.
     if len(type) < 5 or (longer != suffix and not suffix.isalpha()):
         return None
     return suggestion if _is_within_one_typo(type, known_type) else None
@@ -193,23 +204,26 @@ def suggest_parameter(agent: Agent, name: str) -> str | None:
     """Returns the parameter that was probably meant by `name`, which the agent does not have."""
     from hadoctor.source import suggest
 
-    names = list(agent.parameters)
+    candidates = list(agent.parameters)
     if agent.name.startswith("stonith:") and name.startswith("pcmk"):
         from hadoctor.model.pacemaker.option import Place
-        from hadoctor.model.pacemaker.options import names as options
+        from hadoctor.model.pacemaker.options import names
 
-        names = list(options(Place.FENCE))
+        candidates = list(names(Place.FENCE))
     normalized = _normalize_name(name)
-    equivalent = next((known for known in names if _normalize_name(known) == normalized), None)
+    equivalent = next((known for known in candidates if _normalize_name(known) == normalized), None)
+    # `distance` is the number of typos to allow. It is higher for a long name, and lower if the name may be
+    # a real parameter of a release that is unknown here.
     distance = 3 if len(name) >= 9 else 2
     if not has_complete_history(agent):
         distance = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
-    return equivalent or suggest(name, names, distance=distance)
+    return equivalent or suggest(name, candidates, distance=distance)
 
 
 def is_modified_copy(agent: Agent, parameters: Iterable[str]) -> bool:
-    """Returns whether a presumed copy of an agent is configured with parameters that the original does not
-    have. The original's parameters then say nothing about the copy."""
+    """Returns whether a presumed copy of an agent is configured with a parameter that the original does not
+    have, and that is no misspelling either. The copy must then differ from the original, so the original's
+    meta-data do not apply to it."""
     return agent.is_presumed_copy and any(
         not accepts_parameter(agent, name) and suggest_parameter(agent, name) is None
         for name in parameters
@@ -303,6 +317,8 @@ class DroppedFeatures(NamedTuple):
 
 
 def _without_replacement(prefix: str, names: str) -> dict[str, str]:
+    """Returns a table of the space-separated `names`, each with `prefix` before it and an empty
+    replacement."""
     return {prefix + name: "" for name in names.split()}
 
 
@@ -360,6 +376,7 @@ _DROPPED = {
     "ubuntu26.04": DroppedFeatures(unlisted=_ALL_AGENT_KINDS),
 }
 _BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
+"""The Debian release whose agents each release of Proxmox VE has."""
 
 
 def dropped_features(name: str) -> DroppedFeatures:

@@ -37,11 +37,13 @@ def is_agent(resource: Resource, *names: str) -> bool:
 
 
 def is_address(resource: Resource) -> bool:
+    """Returns whether the resource manages a floating IP address."""
     agent = resource.agent
     return agent is not None and agent.type in ADDRESS_AGENTS and ":heartbeat:" in agent.original
 
 
 def has_data(resource: Resource) -> bool:
+    """Returns whether the resource loses data if it runs on two nodes at once."""
     return resource.agent is not None and resource.agent.type in DATA_AGENTS
 
 
@@ -81,6 +83,7 @@ def has_dangling_reference(resource: Resource) -> bool:
         sets += resource.template.all("instance_attributes")
     elif resource.element.get("template"):
         return True
+    # `own_params.sets` leaves out each set whose `id-ref` cannot be resolved.
     return len(sets) != len(resource.own_params.sets)
 
 
@@ -136,11 +139,13 @@ class FloatingAddress:
 
     @cached_property
     def label(self) -> Setting | None:
+        """Returns the parameter `iflabel`."""
         return self.resource.param("iflabel")
 
     @property
     def depends(self) -> bool:
-        """Returns whether a rule of the configuration sets one of the parameters."""
+        """Returns whether a `<rule>` of the configuration decides one of the parameters, so that its value
+        is unknown."""
         return any(
             resource.own_params.depends(name)
             for resource in self.resource.lineage
@@ -150,6 +155,7 @@ class FloatingAddress:
 
     @property
     def text(self) -> str:
+        """Returns the parameter `ip` as written; empty if it is not set."""
         return setting_text(self.ip)
 
     @cached_property
@@ -168,8 +174,8 @@ class FloatingAddress:
 
     @property
     def is_lvs_real_server(self) -> bool:
-        """Returns whether this is the address of a real server behind an LVS director. Several nodes have
-        such an address at once."""
+        """Returns whether this is the address of a real server behind an LVS director: it has
+        `lvs_support`, or is on the loopback interface. Several nodes have such an address at once."""
         support = setting_text(self.resource.param("lvs_support"))
         return values.boolean(support) is True or setting_text(self.nic).startswith("lo")
 
@@ -196,4 +202,5 @@ def dotted_mask_length(text: str) -> int | None:
         return None
     value = sum(part << shift for part, shift in zip(parts, (24, 16, 8, 0), strict=True))
     length = value.bit_count()
+    # A valid mask has all its 1 bits at the front.
     return length if value == (0xFFFFFFFF << 32 - length) & 0xFFFFFFFF else None

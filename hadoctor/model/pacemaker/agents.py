@@ -4,6 +4,9 @@ tests/agents.py generates the tables in `metadata/` from the packages in `SOURCE
 `metadata/upstream/` have the same form. They hold the agents of vendors and of newer releases, read from
 the source file that each `agent` row names. `TRAITS` adds what the meta-data do not say.
 
+A table has tab-separated rows, and the first column is the kind of the row. A `from` row names a package
+with its version. Each `agent` row is followed by the agent's `parameter` and `action` rows.
+
 An agent that is missing here may still exist, so no rule may report it as wrong."""
 
 from __future__ import annotations
@@ -29,6 +32,7 @@ _AGENT_TYPE = re.compile(r"[\w.+@/-]+")
 _STANDARD_PACKAGES = ("resource-agents", "pacemaker-resource-agents", "pacemaker")
 """The packages whose OCF agents every cluster node has."""
 _UPSTREAM = "upstream"
+"""The subfolder of `metadata/` with the agents of vendors and of newer releases."""
 _SAP_AGENTS = (
     "SAPHana",
     "SAPHanaController",
@@ -43,6 +47,8 @@ ALIASES: Mapping[str, str] = {
 }
 """Agents that a distribution ships under another provider, each with its original."""
 _COPIED_PROVIDERS = ("heartbeat", "pacemaker", "suse", "linbit")
+"""The providers in which to look for the original of an OCF agent that is not known under its own
+provider."""
 
 
 class Parameter(NamedTuple):
@@ -76,10 +82,12 @@ class AgentAction(NamedTuple):
     interval: str = ""
     role: str = ""
     depth: str = ""
+    """The OCF_CHECK_LEVEL of a monitor."""
     start_delay: str = ""
     automatic: bool = False
     """Whether a fence agent's `on` runs when a node joins (unfencing)."""
     on_target: bool = False
+    """Whether the action of a fence agent must run on the node that is fenced."""
 
 
 class Agent(NamedTuple):
@@ -132,8 +140,9 @@ class Agent(NamedTuple):
             return True
         if not self.name.startswith("stonith:"):
             return False
-        # Agents built on fencing.py also accept the name of the command-line option, which has dashes.
-        # Only they have shell_timeout. A deprecated name has no option of its own.
+        # Agents built on fencing.py also accept the name of the command-line option, which has dashes where
+        # the parameter has underscores. They are recognized by the parameter shell_timeout, which no other
+        # agent has. A deprecated name has no option of its own.
         option = self.parameters.get(parameter.replace("-", "_"))
         if option and not option.deprecated and "shell_timeout" in self.parameters:
             return True
@@ -197,6 +206,7 @@ def releases(cls: str, provider: str, type: str) -> tuple[Agent, ...]:
     name = f"ocf:{provider}:{type}"
     if provider in ("heartbeat", "pacemaker") and name not in ALIASES:
         return ()  # All agents of these providers are known, so the provider is probably wrong.
+    # Use the entries of the first provider that has an agent of this type.
     originals = (tuple(_entries(cls, other, type)) for other in _COPIED_PROVIDERS)
     return tuple(
         entry._replace(name=name, original=entry.name)
@@ -233,16 +243,19 @@ def _entries(cls: str, provider: str, type: str) -> Iterator[Agent]:
 def _parse_entry(cls: str, provider: str, table: str, start: int) -> Agent:
     """Parses the `agent` row that follows the newline at `start`, and the rows of its parameters and
     actions."""
+    # The entry ends at the next `agent` row, or else at the end of the table.
     end = min(at for at in (table.find("\nagent\t", start + 1), len(table)) if at > 0)
     head, *rows = table[start + 1 : end].splitlines()
     _, type, package, *source = head.split("\t")
+    # The `from` row of the package adds its version.
     origin = re.search(rf"^from\t({re.escape(package)} .*)", table, re.M)
     parameters = [
         _parse_parameter(row.split("\t")) for row in rows if row.startswith("parameter\t")
     ]
     actions = [_parse_action(row.split("\t")) for row in rows if row.startswith("action\t")]
     if cls == "stonith":
-        # Pacemaker makes the same changes to the meta-data of a fence agent before it shows them.
+        # Pacemaker makes the same changes to the meta-data of a fence agent before it shows them: `action`
+        # becomes optional, and stop and start are added.
         parameters = [
             parameter._replace(required=parameter.required and parameter.name != "action")
             for parameter in parameters
@@ -309,6 +322,8 @@ def _read_table(cls: str, provider: str, folder: str = "") -> str:
 
 
 def _parse_parameter(row: list[str]) -> Parameter:
+    """Parses a `parameter` row, which may lack its last columns. A default is stored behind `=`, so that an
+    empty default differs from none."""
     _, name, kind, flags, default, words, obsoletes, group, since = row + [""] * (9 - len(row))
     return Parameter(
         name,
@@ -326,6 +341,7 @@ def _parse_parameter(row: list[str]) -> Parameter:
 
 
 def _parse_action(row: list[str]) -> AgentAction:
+    """Parses an `action` row, which may lack its last columns."""
     _, name, timeout, interval, role, depth, delay, flags = row + [""] * (8 - len(row))
     return AgentAction(
         name, timeout, interval, role, depth, delay, "automatic" in flags, "on_target" in flags
@@ -358,7 +374,10 @@ class Traits(NamedTuple):
     runs_as: Literal["", "clone", "promotable clone"] = ""
     """The kind of clone that the agent must be in; empty if it also works on its own."""
     needs: tuple[CloneRequirement, ...] = ()
+    """The meta attributes that the agent requires of its clone."""
     monitor: Literal["needed", "optional", "forbidden"] = "needed"
+    """Whether a resource of the agent needs a recurring monitor, may do without one, or must not have
+    one."""
     failure_timeout: int | None = None
     """The shortest failure-timeout in the vendor's guides, in milliseconds."""
     timeouts: tuple[tuple[str, int], ...] = ()
@@ -379,6 +398,7 @@ _ONE_PER_NODE = (
 )
 _ONE_PROMOTED = CloneRequirement("promoted-max", ("1",))
 
+# These agents set too many node attributes to list, so they get the pattern `*`, which matches any name.
 _WITH_MANY_ATTRIBUTES = """
     heartbeat:SysInfo heartbeat:azure-events heartbeat:db2 heartbeat:galera heartbeat:lxd-info
     heartbeat:machine-info heartbeat:mariadb heartbeat:mpathpersist heartbeat:openstack-info
@@ -431,7 +451,10 @@ TRAITS: Mapping[str, Traits] = {
     ),
     "ocf:suse:SAPHanaFilesystem": Traits("clone"),
     "ocf:suse:SAPHanaTopology": Traits(
-        "clone", _ONE_PER_NODE[:1], sets=("hana_{SID}_*", "lpa_{SID}_*")
+        # This clone is not promotable, so only the first requirement applies: clone-node-max.
+        "clone",
+        _ONE_PER_NODE[:1],
+        sets=("hana_{SID}_*", "lpa_{SID}_*"),
     ),
     "ocf:suse:SAPStartSrv": Traits(monitor="forbidden"),
     "stonith:fence_azure_arm": Traits(failure_timeout=120_000),

@@ -26,6 +26,7 @@ from hadoctor.target import (
 )
 
 _DC_VERSION = rb"""(?m)^(?:[^#\n]*[ \t])?dc-version=["']?([0-9.]+)"""
+"""Matches `dc-version=` outside a comment, and captures the numbers of the release."""
 
 
 def targets_for_crm(data: bytes, targets: Targets) -> Targets:
@@ -35,6 +36,8 @@ def targets_for_crm(data: bytes, targets: Targets) -> Targets:
     This searches the raw bytes, because parsing the text depends on the targets."""
     match = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
     written_by = leading_release(match[1].decode()) if match else ()
+    # `assumed` means that nobody has named a release yet. The origin "cib" marks one that the configuration
+    # names.
     if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
         return targets
     pacemaker, crmsh = nearest("pacemaker", written_by, "cib"), targets.crmsh
@@ -65,6 +68,8 @@ def targets_for_cib(
             written_by = first_release_with_schema(schema)
     if not supported("pacemaker", written_by):
         return targets
+    # A feature set or schema may only tell the series, such as 3.0. The tested release of that series then
+    # applies.
     series = PACEMAKER_TARGETS.get(dotted(written_by))
     target = series._replace(origin="cib") if series else nearest("pacemaker", written_by, "cib")
     return targets._replace(pacemaker=target)

@@ -21,13 +21,17 @@ class ConstraintMember(NamedTuple):
     element: Element
     """The element that names it: the constraint itself, or the `resource_ref` of a set."""
     attribute: str
+    """The attribute of `element` that holds the name, e.g. `with-rsc` or `id`."""
     set: ResourceSet | None = None
     role: str | None = None
     """The role in a colocation, location or ticket constraint; the action in an order constraint."""
     role_attribute: str = ""
+    """The attribute that holds the role or action, e.g. `with-rsc-role`. For a member of a set, it is on
+    the set."""
 
     @property
     def at(self) -> Span:
+        """Returns the span of the member's name."""
         return self.element.place(self.attribute)
 
     @property
@@ -166,6 +170,7 @@ class Colocation(Constraint):
                 members = list(resource_set.members("role"))
                 yield from ((dependent, primary) for primary, dependent in pairwise(members))
         for earlier, later in pairwise(self.sets):
+            # The first member of the earlier set depends on the last member of the later set.
             yield from _pairs_between_sets(earlier, later, "role", earlier_end=0, later_end=-1)
 
 
@@ -213,6 +218,7 @@ class Order(Constraint):
                 members = list(resource_set.members("action"))
                 yield from pairwise(members)
         for earlier, later in pairwise(self.sets):
+            # The last member of the earlier set acts before the first member of the later set.
             yield from _pairs_between_sets(earlier, later, "action", earlier_end=-1, later_end=0)
 
 

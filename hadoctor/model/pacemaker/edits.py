@@ -2,7 +2,10 @@
 
 Each function builds an edit from an element and its position in the text. It returns None if that is
 impossible, e.g. because the text does not contain the element, or because it is XML inside crm text. `fix`
-then creates a fix that only describes the change."""
+then creates a fix that only describes the change.
+
+An element that the shell adds by itself is not in the text, and has `end <= start`. Likewise, `name_start`
+is negative for a value that is written without `name=`."""
 
 from __future__ import annotations
 
@@ -19,6 +22,7 @@ from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 
 _PLAIN_VALUE = re.compile(r"[\w.:/@%+,;#-]+", re.ASCII)
+"""Matches a value that needs neither quotes nor escapes."""
 _LINE_CONTINUATION = re.compile(r"[ \t]*\\\r?\n")
 _LINE_END = re.compile(r"[ \t]*(?:\r?\n|\Z)")
 _BLANKS = re.compile(r"[ \t]*")
@@ -31,6 +35,7 @@ def fix(
     title."""
     possible = tuple(edit for edit in edits if edit is not None)
     spans = sorted((edit.span.start, edit.span.end) for edit in possible)
+    # Each span is a start and an end, and must end before the next one starts.
     disjoint = all(span[1] <= following[0] for span, following in pairwise(spans))
     if not possible or len(possible) != len(edits) or not disjoint:
         return guided(title)
@@ -50,6 +55,7 @@ def set_value(element: Element, attribute: str, text: str) -> Edit | None:
     if is_xml(element):
         return Edit(span, escaped) if is_xml_file(element.source) else None
     quoted = element.source.text[value.start - 1 : value.start] in ("'", '"')
+    # Give up on characters that need escapes in crm text, and on an empty value without quotes.
     if any(char in text for char in "\"'\\\n\r") or (not quoted and value.start == value.end):
         return None
     return Edit(span, escaped if quoted else f'"{escaped}"')
@@ -77,7 +83,9 @@ def remove_pair(setting: Setting) -> Edit | None:
     if is_repeated_name(setting):
         return None
     if nvset.end <= nvset.start:
-        # Several pcs commands can fill one set, and each of them must keep an argument.
+        # The set itself is not in the text: pcs commands fill it, and `start` to `head_end` covers the
+        # first of them. A command must keep at least one argument, so a pair is removed only if it is in
+        # that command and not alone there.
         in_first_command = [
             child for child in nvset.children if nvset.start <= child.start < nvset.head_end
         ]
@@ -88,8 +96,10 @@ def remove_pair(setting: Setting) -> Edit | None:
 
 
 def is_repeated_name(setting: Setting) -> bool:
-    """Returns whether crm text has the name twice in one set. The shell then stores the first name with the
-    last value."""
+    """Returns whether crm text has the name twice in one set.
+
+    The shell then stores one pair with the first name and the last value. So the value lies outside the
+    span of the pair, and an edit of that span would leave the second occurrence behind."""
     value, pair = setting.pair.attributes.get("value"), setting.pair
     return value is not None and value.written and not pair.start <= value.start <= pair.end
 
@@ -97,6 +107,7 @@ def is_repeated_name(setting: Setting) -> bool:
 def remove(element: Element) -> Edit | None:
     """Removes a statement of crm text or an XML element, with its continued lines. Lines with nothing else
     are removed as a whole."""
+    # The first test finds XML inside crm text.
     if is_xml(element) != is_xml_file(element.source) or element.end <= element.start:
         return None
     text = element.source.text
@@ -117,11 +128,14 @@ def remove_part(element: Element) -> Edit | None:
     line_start = text.rfind("\n", 0, element.start) + 1
     starts_line = not text[line_start : element.start].strip(" \t")
     continued = _LINE_CONTINUATION.match(text, element.end)
+    # The element has a continued line to itself, so remove that line.
     if continued and starts_line:
         return Edit(Span(source, line_start, continued.end()), "")
     gap_start = _whitespace_start(text, element.start)
     if gap_start == element.start:
         return None
+    # At the end of the statement, remove the white space before the element. Elsewhere remove that after
+    # it.
     start = gap_start if _LINE_END.match(text, element.end) else element.start
     if start == element.start:
         blanks = _BLANKS.match(text, element.end)
@@ -186,6 +200,7 @@ def _whitespace_start(text: str, at: int) -> int:
         if text[at - 1] in " \t":
             at -= 1
         elif text.endswith(("\\\n", "\\\r\n"), 0, at):
+            # Step over the backslash and the line break, which is LF or CR LF.
             at -= 2 if text[at - 2] == "\\" else 3
         else:
             break
@@ -206,10 +221,12 @@ def is_pcs(element: Element) -> bool:
 
 
 def is_xml(element: Element) -> bool:
+    """Returns whether an element is written as XML, either in an XML file or inside crm text."""
     return element.source.data.startswith(b"<", max(element.start, 0))
 
 
 def is_xml_file(source: Source) -> bool:
+    """Returns whether the text begins with `<`, after any UTF-8 byte order mark and white space."""
     return source.data[:200].lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<")
 
 
@@ -235,6 +252,7 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
     source, text = element.source, element.source.text
     if is_xml(element) and not is_xml_file(source):
         return None
+    # Include the closing quote, if there is one.
     end = value.end + (text[value.end : value.end + 1] in ("'", '"'))
     start = value.name_start - 1
     return Edit(Span(source, start, end), "") if text[start] in " \t\n" else None
@@ -243,6 +261,8 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
 # Edits that add something new to a Pacemaker configuration.
 
 _PLAIN_NEW_VALUE = re.compile(r"[\w.:/@%+-]+", re.ASCII)
+"""Matches a value that needs neither quotes nor escapes. Unlike `_PLAIN_VALUE`, it excludes `,`, `;` and
+`#`."""
 _DEFAULTS_SET_IDS = {"rsc_defaults": "rsc-options", "op_defaults": "op-options"}
 """The ids that crmsh and pcs give to the sets of defaults."""
 
@@ -260,6 +280,7 @@ def add_operations(resource: Element, *operations: NewOperation) -> Edit | None:
     together."""
     blocks = list(resource.all("operations"))
     ops = [op for block in blocks for op in block.all("op")]
+    # Give up unless there is one obvious place for the operations, and their fields need no quotes.
     if (
         len(blocks) > 1
         or (blocks and not ops)
@@ -268,7 +289,9 @@ def add_operations(resource: Element, *operations: NewOperation) -> Edit | None:
         return None
     source, last = resource.source, ops[-1] if ops else resource
     if is_pcs(resource):
-        # Other operations come from the agent's defaults, or from a command that takes only one operation.
+        # pcs can take several operations only in the command that creates the resource, so add them after
+        # those that are written there. Any others come from the agent's defaults, or from a command that
+        # takes only one operation.
         inline = [op for op in ops if resource.start <= op.start < op.end <= resource.end]
         if not inline:
             return None
@@ -281,7 +304,8 @@ def add_operations(resource: Element, *operations: NewOperation) -> Edit | None:
         separator = _newline_and_indent(ops[-1]) if ops else ""
         text = "".join(separator + _operation_xml(resource, operation) for operation in operations)
         if not ops:
-            # Two fixes at once would each add an <operations>, so only the fix for a monitor adds one.
+            # If two fixes for one resource are applied together, each would add its own <operations>, but
+            # the schema allows only one. So only the fix that adds a monitor creates that element.
             block = f"<operations>{text}</operations>"
             return _append_child(resource, block) if operations[0].name == "monitor" else None
     else:
@@ -291,6 +315,7 @@ def add_operations(resource: Element, *operations: NewOperation) -> Edit | None:
         )
         if source.text[last.end - 1 : last.end] in ("\\", "\n"):
             return None
+    # An empty XML element (`<op .../>`) ends with its start tag.
     at = last.head_end if source.text.startswith("/>", last.head_end - 2) else last.end
     return Edit(Span(source, at, at), text)
 
@@ -347,6 +372,7 @@ def _newline_and_indent(element: Element) -> str:
     """Returns a newline and the indentation of the element; empty if the element does not begin its
     line."""
     data = element.source.data
+    # Look back only 200 bytes, as the XML may be one long line.
     line_start = data.rfind(b"\n", max(0, element.start - 200), element.start) + 1
     prefix = data[line_start : element.start].decode("latin-1") if line_start else ""
     return "\n" + prefix if line_start and not prefix.strip() else ""
@@ -359,14 +385,17 @@ def set_timeouts(changes: Iterable[tuple[ActionTimeout, str]]) -> list[Edit | No
     resources."""
     edits: list[Edit | None] = []
     missing: dict[str, list[tuple[ActionTimeout, str]]] = {}
-    for current, timeout in changes:
-        if current.operation is None:
-            missing.setdefault(current.resource.id, []).append((current, timeout))
+    for action_timeout, timeout in changes:
+        if action_timeout.operation is None:
+            missing.setdefault(action_timeout.resource.id, []).append((action_timeout, timeout))
         else:
-            edits.append(_set_timeout(current.operation, timeout))
+            edits.append(_set_timeout(action_timeout.operation, timeout))
     for pairs in missing.values():
+        # All pairs in this list belong to the same resource.
         resource = pairs[0][0].resource
-        operations = (NewOperation(current.action, "0", timeout) for current, timeout in pairs)
+        operations = (
+            NewOperation(unconfigured.action, "0", timeout) for unconfigured, timeout in pairs
+        )
         edits.append(None if resource.template else add_operations(resource.element, *operations))
     return edits
 

@@ -29,6 +29,7 @@ RESERVATION_AGENTS = ("fence_scsi", "fence_mpath")
 KDUMP_AGENT = "fence_kdump"
 """This agent only checks whether the node is writing a crash dump."""
 WATCHDOG_AGENT = "fence_watchdog"
+"""The pseudo device that stands for the watchdogs of the nodes."""
 DELAY_PARAMETERS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
 """The parameters that delay fencing. The fencer reads the first two, and the agent reads `delay`."""
 BOARD_AGENTS = re.compile(
@@ -60,7 +61,8 @@ class FenceDevice:
 
     @property
     def is_board(self) -> bool:
-        """Returns whether the device is the management board of one machine."""
+        """Returns whether the device is the management board of one machine. If a parameter names a port or
+        module, the device may reach several machines, so it does not count."""
         has_port = any(
             self.param(name) is not None for name in ("port_as_ip", "module_name", "plug", "port")
         )
@@ -71,19 +73,22 @@ class FenceDevice:
         return None if self.depends(name) else self.resource.param(name)
 
     def depends(self, name: str) -> bool:
-        """Returns whether a rule decides the value of a parameter."""
+        """Returns whether a `<rule>` of the configuration decides the value of a parameter."""
         return any(resource.own_params.depends(name) for resource in self.resource.lineage)
 
     def text(self, name: str) -> str | None:
+        """Returns the value of a parameter; None if it is not set or depends on a rule."""
         setting = self.param(name)
         return None if setting is None else setting.value
 
     @cached_property
     def map(self) -> HostMap:
+        """Returns the parsed pcmk_host_map."""
         return parse_host_map(self.text("pcmk_host_map") or "")
 
     @cached_property
     def list(self) -> tuple[str, ...]:
+        """Returns the nodes in pcmk_host_list."""
         return parse_host_list(self.text("pcmk_host_list") or "")
 
     @property
@@ -132,6 +137,8 @@ class FenceDevice:
         return self.delay is not None or any(map(self.depends, DELAY_PARAMETERS))
 
     def _is_nonzero_delay(self, name: str, text: str) -> bool:
+        """Returns whether `text`, as the value of the parameter `name`, delays fencing by at least one
+        second."""
         if name == "delay":
             return (values.integer(text, self.target) or 0) > 0
         times = (
@@ -178,12 +185,14 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
     if (parameter := device.param(name)) is not None:
         text = setting_text(parameter)
         if device.target.before(values.SIGNED_TIMES_SINCE):
-            # These fencers ignore the unit: 2m means 2 seconds.
+            # These fencers ignore the unit: 2m means 2 seconds. So keep only the text up to the end of the
+            # number.
             text = re.split(r"(?<=\d)\D", text)[0]
         return DeviceTimeout(
             name, values.milliseconds(text, device.target) or None, parameter, own=True
         )
     milliseconds, setting = fencing_timeout(pacemaker) or (None, None)
+    # The first spelling is the name that the target release prefers.
     name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
     return DeviceTimeout(name, milliseconds, setting, own=False)
 
@@ -247,10 +256,12 @@ class HostMap(NamedTuple):
 
 
 def parse_host_map(text: str) -> HostMap:
+    """Parses a pcmk_host_map as the fencer does."""
     entries: list[HostMapEntry] = []
     ignored: list[str] = []
     name: str | None = None
     word = ""
+    # The empty text at the end finishes the last pair.
     for char in (*_CHAR_OR_ESCAPE.findall(text), ""):
         if char in (":", "="):
             if word:
@@ -273,6 +284,8 @@ def parse_host_list(text: str) -> tuple[str, ...]:
     As in the fencer, `on` and `off` are not names, and a name ends at the first invalid character."""
     names: list[str] = []
     for line in re.split(r"\n|\\n", text):
+        # The fencer uses this parser for the output of an agent's `list` too, and skips lines that look
+        # like errors.
         if "invalid" in line or "variable" in line:
             continue
         for entry in re.split(r"[\s,;]+", line):
@@ -292,6 +305,7 @@ class DelayBase(NamedTuple):
 
 
 def parse_delay_base(text: str) -> DelayBase:
+    """Parses a pcmk_delay_base: either a single time, or pairs such as `node1:1s;node2:10s`."""
     times: list[tuple[str, str]] = []
     broken: list[str] = []
     words = re.split(r"[; \t]+", text.strip("; \t"))
@@ -329,6 +343,7 @@ def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
     if setting is None:
         return None
     text = (setting.value or "").strip()
+    # A negative time enables the watchdog too, but `values.milliseconds` returns None for it.
     if text.startswith("-"):
         return setting
     return setting if values.milliseconds(text, pacemaker.target) else None
@@ -375,9 +390,11 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
     if not devices or pacemaker.fencing is not True:
         return
     nodes = NodeNames(pacemaker, corosync)
+    # Bans can only be judged if all nodes are known.
     all_bans = bans(pacemaker, nodes.members) if nodes.complete else {}
     members = set(nodes.members) if nodes.complete else set()
     candidates: list[UnusableDevice] = []
+    # The nodes that the usable devices can fence.
     covered: set[str] = set()
     for device in devices:
         banned = banned_from(device.resource, all_bans)
@@ -387,6 +404,7 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
             candidates.append(UnusableDevice(device))
         elif members and not allowed_nodes:
             candidates.append(UnusableDevice(device, spans))
+        # The device may be used only on the one node that it fences, and that node may be the lost one.
         elif len(members) > 1 and len(allowed_nodes) == 1 and allowed_nodes == device.targets:
             candidates.append(
                 UnusableDevice(device, spans, nodes.members[next(iter(allowed_nodes))])
@@ -409,7 +427,8 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
 
 DEFAULT_WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
-# Every check of a corosync.conf loads this module, so patterns and imports wait until they are needed.
+# These patterns are not compiled here: every check of a corosync.conf loads this module, and most never
+# read a file of SBD.
 _SBD_ASSIGNMENT = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
 _QUOTED = r"""(?s)(["'])(.*)\1"""
 _SBD_GETOPT = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"
@@ -461,8 +480,9 @@ class Sbd(NamedTuple):
     def delay(self, msgwait: int | None) -> int | None:
         """Returns how many seconds sbd waits before it starts, according to SBD_DELAY_START.
 
-        `msgwait` is the msgwait timeout of the first disk, or None if that is unknown. It is the result if
-        the variable is `yes` and there are disks."""
+        The variable is a time or a boolean. If it is true, sbd waits for `msgwait`, or without disks for
+        twice the watchdog timeout. `msgwait` is the msgwait timeout of the first disk, or None if that is
+        unknown."""
 
         variable = self.get("SBD_DELAY_START")
         if variable is None:
@@ -472,13 +492,15 @@ class Sbd(NamedTuple):
         return msgwait if self.devices else 2 * self.watchdog_timeout // 1000
 
     def slot(self, hostname: str) -> str:
-        """Returns the name of the slot in which this host reads its messages on the disks."""
+        """Returns the name of the slot in which this host reads its messages on the disks: the value of
+        `-n` in SBD_OPTS, or else the host name."""
         names = [value for name, value in self._options if name == "-n"]
         return names[-1] if names else hostname.lower()
 
     @property
     def clean_start(self) -> bool:
-        """Returns whether sbd refuses to start if there is an unread message for its node."""
+        """Returns whether sbd refuses to start if there is an unread message for its node. That is set by
+        `-S` above 0 in SBD_OPTS, or else by SBD_STARTMODE=clean."""
         modes = [value for name, value in self._options if name == "-S"]
         if modes:
             return modes[-1].isdecimal() and int(modes[-1]) > 0
@@ -496,6 +518,7 @@ class Sbd(NamedTuple):
 
 
 def read_sbd_config(source: Source) -> Sbd:
+    """Reads the assignments to variables that begin with `SBD_`."""
     variables: dict[str, SbdVariable] = {}
     for match in re.finditer(_SBD_ASSIGNMENT, source.data):
         name, text = match[1].decode(), match[2].decode("latin-1")
@@ -533,22 +556,27 @@ class FencingPredictor:
 
     @property
     def possible(self) -> bool:
-        """Returns whether there is any fence device. Without one, Pacemaker starts nothing."""
+        """Returns whether there is a fence device or watchdog fencing. If fencing is enabled without
+        either, Pacemaker starts nothing."""
         return bool(self.devices) or self.watchdog
 
     def why_not(self, lost: str) -> str:
-        """Returns why a node cannot be fenced; empty if it can, according to the configuration."""
+        """Returns why the node named `lost` cannot be fenced; empty if it can, according to the
+        configuration."""
         if self.watchdog:
             return ""
         lost = lost.lower()
         faults = {device.id: self._fault(device, lost) for device in self.devices}
         levels = self._levels(lost)
+        # If it is unknown which levels apply, assume that fencing works.
         if levels is None:
             return ""
+        # Without a topology for the node, one working device is enough.
         if not levels:
             if not all(faults.values()):
                 return ""
             return "; ".join(dict.fromkeys(fault for fault in faults.values() if fault))
+        # With a topology, all devices of one level must work.
         for level in levels:
             if not any(faults.get(id_, f"there is no device '{id_}'") for id_ in level):
                 return ""
@@ -595,5 +623,6 @@ class FencingPredictor:
 
 
 def _is_simple_pattern(pattern: str) -> bool:
-    """Returns whether a pattern is simple enough to evaluate."""
+    """Returns whether a `target-pattern` is short and has only plain characters and at most one `.*`, so
+    that it is safe to evaluate as a Python regular expression."""
     return len(pattern) < 100 and re.fullmatch(r"[\w-]*(?:\.\*)?[\w-]*", pattern) is not None

@@ -32,10 +32,10 @@ kind."""
 
 
 def as_meta_attribute(name: str, *, certain: bool = False) -> str | None:
-    """Returns the meta attribute that has the name of a parameter, even if that is written with `_`.
+    """Returns the meta attribute that a parameter is named like, even with `_` for `-`; otherwise None.
 
-    A name of one word may be a real parameter. It counts only if it is `certain` that the agent does not
-    have it."""
+    A name of one word, such as `priority`, may be a real parameter of the agent. It counts only if
+    `certain` is true, which means that the agent is known not to have this parameter."""
     dashed = name.replace("_", "-")
     return dashed if dashed in _meta_attribute_names() and ("-" in dashed or certain) else None
 
@@ -47,6 +47,7 @@ def _meta_attribute_names() -> frozenset[str]:
 
 
 def belongs_to_operations(name: str) -> bool:
+    """Returns whether `name` is an attribute of operations rather than of resources."""
     return name in ("timeout", "interval", "on-fail", "start-delay", "record-pending", "role")
 
 
@@ -57,7 +58,9 @@ class UnmetRequirement(NamedTuple):
     """A meta attribute of a clone whose value the agent does not accept."""
 
     need: CloneRequirement
+    """What the agent requires."""
     setting: Setting | None
+    """The meta attribute as it is set; None if the default applies."""
     value: str
     """The effective value: the value of the setting, or the default."""
 
@@ -68,6 +71,7 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     if clone is None or clone.kind == "bundle":
         return
     for requirement in resource.traits.needs:
+        # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
         waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
         if (
@@ -91,8 +95,10 @@ def _effective_value(pacemaker: Pacemaker, name: str, setting: Setting | None) -
         number = values.integer(setting_text(setting))
         return None if number is None else str(number)
     if name == "clone-max":
-        # A list of fewer than two nodes is probably incomplete.
+        # clone-max defaults to the number of nodes. But a list of fewer than two nodes is probably
+        # incomplete.
         return str(len(pacemaker.nodes)) if len(pacemaker.nodes) > 1 else None
+    # The default of clone-node-max, promoted-max and promoted-node-max.
     return "1"
 
 

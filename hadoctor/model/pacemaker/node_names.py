@@ -16,6 +16,7 @@ from hadoctor.model.pacemaker.settings import CibNode
 
 REMOTE_AGENT = "ocf:pacemaker:remote"
 _WORD = re.compile(r"[^\W\d_]+")
+"""Matches a run of letters."""
 _DIGITS = re.compile(r"\d+")
 
 
@@ -61,6 +62,7 @@ class NodeNames:
         return name in self.members or name in self.remote or self._is_replica(name)
 
     def _is_replica(self, name: str) -> bool:
+        """Returns whether the name is the id of a bundle followed by a number, as in `web-bundle-0`."""
         bundle, _, number = name.rpartition("-")
         return bundle in self._bundles and re.fullmatch("[0-9]+", number) is not None
 
@@ -90,6 +92,7 @@ def _is_typo(name: str, other: str) -> bool:
         for word, other_word in zip(words, others, strict=True)
         if word != other_word
     ]
+    # Short words that differ, such as `a` and `b`, tell nodes apart.
     return all(min(len(word), len(other_word)) >= 4 for word, other_word in different)
 
 
@@ -128,6 +131,7 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[No
     for node in corosync.nodes:
         entry = node.name
         if entry is None or not entry.text:
+            # Without a name, ring0_addr counts if it is a host name.
             entry = node.addresses.get(0)
             if entry is None or not isinstance(address.parse(entry.text), address.Name):
                 unnamed.append(node)
@@ -160,7 +164,8 @@ class NodeLists(NamedTuple):
 
     @property
     def only_in_cib(self) -> list[CibNode]:
-        """Returns the nodes of the CIB that are certainly not in corosync.conf."""
+        """Returns the nodes of the CIB that are certainly not in corosync.conf. While that file has a
+        nameless node, there are none, as any node of the CIB could be that one."""
         return [
             node
             for name, node in self.cib.items()
@@ -192,4 +197,5 @@ def cib_nodeid(node: CibNode) -> int | None:
     """Returns the node's ID in the CIB if it is a number. Older clusters have UUIDs."""
     value = node.element.attributes.get("id")
     text = value.text if value is not None and value.written else ""
+    # A node ID has 32 bits, so a much longer number cannot be one.
     return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None

@@ -28,6 +28,7 @@ class Place(Enum):
     CONTAINER = "container"
     """An attribute of `docker` or `podman` in a bundle."""
     NETWORK = "network"
+    """An attribute of `network` in a bundle. The next two places are also elements of a bundle."""
     PORT_MAPPING = "port-mapping"
     STORAGE_MAPPING = "storage-mapping"
     OPERATION = "op"
@@ -39,7 +40,8 @@ class Place(Enum):
 
 
 class OptionType(Enum):
-    """How Pacemaker parses the value. The parsers are in `values.py`."""
+    """How Pacemaker parses the value of an option. The parsers are in `values.py`. Each member's value
+    describes the type in messages."""
 
     BOOLEAN = "yes or no"
     INTEGER = "a whole number"
@@ -81,6 +83,7 @@ class PacemakerOption(NamedTuple):
     generated: bool = False
     """Whether the cluster sets the option itself."""
     advanced: bool = False
+    """Whether the authors of Pacemaker advise most users to leave the option alone."""
     unreadable: str = ""
     """The value that Pacemaker uses instead of an invalid one; empty if it uses the default."""
     note: str = ""
@@ -102,6 +105,7 @@ class PacemakerOption(NamedTuple):
         return "true or false" if self.type is OptionType.BOOLEAN else self.type.value
 
     def known_to(self, pacemaker: Target) -> bool:
+        """Returns whether this row describes the option in the given release of Pacemaker."""
         return (not self.since or pacemaker.since(self.since)) and (
             not self.until or pacemaker.before(self.until)
         )
@@ -113,6 +117,7 @@ class PacemakerOption(NamedTuple):
         """Returns whether this release of Pacemaker can parse `text` as a value of the option."""
         if self.type is OptionType.BOOLEAN:
             return values.boolean(text) is not None
+        # INFINITY is valid for these two types as well: it reaches the `return True` at the end.
         if self.type is OptionType.INTEGER and text not in ("INFINITY", "+INFINITY", "-INFINITY"):
             return values.integer(text, pacemaker) is not None
         if self.type is OptionType.POSITIVE and text not in ("INFINITY", "+INFINITY"):

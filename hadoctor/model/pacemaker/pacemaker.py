@@ -1,7 +1,9 @@
-"""The typed model of a Pacemaker configuration, which rules take as a parameter.
+"""The typed model of a Pacemaker configuration, which hadoctor's rules take as a parameter.
 
 The model is lenient: it keeps whatever can be understood, even if the schema or the shell rejects it. A
-rule that reports something as missing must check `Pacemaker.partial` first."""
+rule of hadoctor that reports something as missing must check `Pacemaker.partial` first.
+
+Where a docstring says that a rule decides a value, it means a `<rule>` of the configuration."""
 
 from __future__ import annotations
 
@@ -36,6 +38,7 @@ class HiddenParts(Flag):
     NOTHING = 0
     NODE_ATTRIBUTES = auto()
     CAPACITIES = auto()
+    """The `<utilization>` of nodes."""
     STATEMENTS = auto()
     """Further resources, constraints, properties and defaults."""
 
@@ -72,6 +75,7 @@ class Pacemaker:
         self.translated = translated
         """Whether Pacemaker translates the CIB from a schema before 3.0 when it reads it."""
         self.hidden = hidden
+        """The parts that the text does not show, if it is the output of pcs."""
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
     def once(self, derive: Callable[[Pacemaker], T]) -> T:
@@ -157,7 +161,8 @@ class Pacemaker:
         return next((setting for setting in settings if setting is not None), None)
 
     def depends(self, name: str) -> Setting | None:
-        """Returns the first setting of a cluster property if a rule decides its value; otherwise None."""
+        """Returns the first setting of a cluster property if a `<rule>` decides its value; otherwise
+        None."""
         names = [spelling for spelling in self.spellings(name) if self.properties.depends(spelling)]
         return next((setting for setting in self.properties.all if setting.name in names), None)
 
@@ -179,6 +184,7 @@ class Pacemaker:
         )
         return AttributeSets(sets, self.find)
 
+    # In the rest of this class, `property` is the method above, so the decorator needs its full name.
     @builtins.property
     def fencing_enabled_setting(self) -> Setting | None:
         return self.property("fencing-enabled")
@@ -329,6 +335,7 @@ class ResourcesByPosition:
     nested, each with the resources that it defines or names."""
 
     def __init__(self, elements: Iterable[tuple[Element, tuple[str, ...]]]) -> None:
+        # The ends are negated for sorting: of two elements with the same start, the outer one comes first.
         entries = [
             (element.start, -element.end, names)
             for element, names in elements
@@ -373,6 +380,8 @@ class Sample(Pacemaker):
             hidden=original.hidden,
         )
         self._whole = original
+        """The full configuration. References are resolved there, as their targets may have been left
+        out."""
 
     def find(self, id_: str) -> Element | None:
         return self._whole.find(id_)
@@ -411,8 +420,9 @@ def _copy_without_children(element: Element) -> Element:
 
 
 def _similarity_key(resource: Element) -> object:
-    """Returns a key that is equal for similar resources. Groups, clones, bundles, and resources with rules
-    or references get a unique key."""
+    """Returns a key that is equal for similar resources: primitives that differ only in their ids and the
+    values of their parameters. Groups, clones, bundles, and resources with rules or references get a unique
+    key."""
     if resource.tag != "primitive":
         return id(resource)
     key = _attributes_except_id(resource)
@@ -423,6 +433,7 @@ def _similarity_key(resource: Element) -> object:
         key += _attributes_except_id(part)
         for child in part.children:
             attributes = child.attributes
+            # A child with children of its own is a rule, or an operation with sets of attributes.
             if child.children or "id-ref" in attributes:
                 return id(resource)
             if part.tag == "instance_attributes" and "name" in attributes:

@@ -25,6 +25,7 @@ from hadoctor.syntax.element import Element
 # node's name. Tested with crm_simulate of Pacemaker 2.1.5.
 
 Bans = dict[str, dict[str, Location]]
+"""For each resource id, the nodes that the resource is banned from, each with the constraint."""
 
 
 def bans(pacemaker: Pacemaker, nodes: Iterable[str]) -> Bans:
@@ -39,6 +40,7 @@ def bans(pacemaker: Pacemaker, nodes: Iterable[str]) -> Bans:
         if not banned:
             continue
         for member in location.members():
+            # A constraint for another role, such as Promoted, does not keep the resource from running.
             role = (member.role or "started").lower()
             if role != "started":
                 continue
@@ -61,11 +63,13 @@ def banned_from(resource: Resource, all_bans: Bans) -> dict[str, Location]:
 
 def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
     """Yields the nodes that a location constraint always bans, in lower case."""
+    # A constraint with a lifetime applies only for a time.
     if location.has_lifetime:
         return
     if location.node is not None:
         score = location.score
         scores = [resource_set.element.get("score") for resource_set in location.sets]
+        # A resource set with a score of its own may override that of the constraint.
         if score == -values.INFINITY and not any(scores):
             yield location.node.lower()
         return
@@ -77,7 +81,8 @@ def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
 
 
 def evaluate_rule(rule: Element, node: str) -> bool | None:
-    """Returns whether a rule is true on a node; None if it tests more than the node's name."""
+    """Returns whether a `<rule>` is true on a node, whose name is in lower case; None if it tests more than
+    the node's name."""
     results: list[bool] = []
     for child in rule.children:
         value = child.get("value")
@@ -122,7 +127,8 @@ def single_node_and_score(location: Constraint) -> tuple[str, int] | None:
 
 def _exclusive_to_other_nodes(pacemaker: Pacemaker, node_names: Collection[str]) -> set[str]:
     """Returns the resources that cannot run on a node because of resource-discovery=exclusive, which limits
-    a resource to the nodes of such constraints."""
+    a resource to the nodes of such constraints. `node_names` are the possible names of that node, in lower
+    case."""
     allowed: set[str] = set()
     limited: set[str] = set()
     for location in pacemaker.locations:
@@ -157,6 +163,8 @@ def make_exclusion_test(
     excluded = [id_ for id_, nodes in all_bans.items() if any(name in nodes for name in node_names)]
     reserved = _exclusive_to_other_nodes(pacemaker, node_names)
     excluded += sorted(reserved)
+    # In the colocation graph, a path from `(a, "stay.")` to `(b, "stay>")` means that a must run with b.
+    # See `Vertex` in relations.py.
     graph, ends = pacemaker.once(ConstraintGraphs).together, [(id_, "stay>") for id_ in excluded]
 
     def is_excluded(resource: Resource) -> bool:
@@ -204,13 +212,14 @@ class ConstraintPair(NamedTuple):
     def actions(self) -> tuple[str, str]:
         """Returns the actions of the leader and of the follower in an order constraint."""
         leader_action = (self.as_leader.role or "start").lower()
+        # Without sets, `then-action` defaults to `first-action`. The action of a set defaults to start.
         default = "start" if self.constraint.sets else leader_action
         return leader_action, (self.as_follower.role or default).lower()
 
 
 def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all colocations without `node-attribute`, except for tags and
-    templates. Call it through `pacemaker.once`."""
+    templates. Call it through `pacemaker.once`, which caches the result."""
     by_node = (
         colocation
         for colocation in pacemaker.colocations
@@ -221,7 +230,7 @@ def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
 
 def order_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all order constraints, except for tags and templates. Call it through
-    `pacemaker.once`."""
+    `pacemaker.once`, which caches the result."""
     return tuple(_resolve_pairs(pacemaker, pacemaker.orders))
 
 
@@ -231,6 +240,7 @@ def _resolve_pairs(
     find = pacemaker.resources.get
     for constraint in constraints:
         for pair in constraint_pairs(constraint):
+            # A colocation yields the follower first, but an order yields the leader first.
             as_follower, as_leader = pair[::-1] if isinstance(constraint, Order) else pair
             follower, leader = find(as_follower.name), find(as_leader.name)
             if follower is not None and leader is not None and follower.top is not leader.top:
@@ -259,6 +269,8 @@ def placed_by_service_state(pacemaker: Pacemaker) -> set[str]:
     ids: set[str] = set()
     for location in pacemaker.locations:
         parts = (part for rule in location.rules for part in rule.walk())
+        # Built-in attributes begin with `#`. So `#` also serves for a part that reads no attribute, which
+        # is then skipped.
         names = {part.get("attribute") or part.get("score-attribute") or "#" for part in parts}
         if any(not name.startswith(("#", "ping", "ethmonitor")) for name in names - ignored):
             ids.update(
@@ -277,11 +289,12 @@ def sibling_primitives(resource: Resource) -> list[Resource]:
 def is_complete_configuration(pacemaker: Pacemaker) -> bool:
     """Returns whether a constraint or property that the text lacks is also missing from the cluster.
 
-    That is true for a whole configuration, and for the commands that create a new cluster with properties
-    and resources."""
+    That is true for a whole configuration. It is also assumed for a partial one that has both properties
+    and resources, as such commands usually set up a new cluster."""
     if pacemaker.whole:
         return True
-    # For pcs commands, the reader has already decided whether they are complete.
+    # The assumption below is not for pcs. Its output is partial only if it hides statements, and for its
+    # commands collect/inputs/pacemaker.py has already judged this when it set `partial`.
     if HiddenParts.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
         return False
     nonempty = {part.tag for part in pacemaker.configuration.children if part.children}
@@ -289,8 +302,8 @@ def is_complete_configuration(pacemaker: Pacemaker) -> bool:
 
 
 def has_properties(configuration: Element) -> bool:
-    """Returns whether the configuration sets cluster properties. maintenance-mode does not count, because
-    it is set for changes to an existing cluster."""
+    """Returns whether the configuration sets cluster properties. A set with only maintenance-mode does not
+    count: people set that before they change an existing cluster, so it is no sign of a new one."""
     sets = (child for section in configuration.all("crm_config") for child in section.children)
     return any(
         {pair.get("name") for pair in nvset.children} != {"maintenance-mode"} for nvset in sets
@@ -318,8 +331,8 @@ def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:
 
 
 def attribute_readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
-    """Returns the rules and expressions by the node attribute that they read, except for permanent
-    attributes."""
+    """Returns the `<rule>` and `<expression>` elements by the node attribute that they read, except for
+    attributes that the CIB sets permanently on a node."""
     permanent = {name for node in pacemaker.nodes for name in node.attributes.names()}
     by_attribute: dict[str, list[Element]] = {}
     for element in pacemaker.elements:

@@ -1,7 +1,10 @@
 """The dependencies between resources, from orders, colocations, groups, clones and sets.
 
 They are available as graphs, to find paths and cycles, and as a list for each resource. The behaviour of
-cycles was tested with crm_simulate of Pacemaker 2.1.5."""
+cycles was tested with crm_simulate of Pacemaker 2.1.5.
+
+A vertex such as `("db", "start>")` is the beginning of the start of `db`, and `("db", "start.")` is its
+end. See `Vertex`."""
 
 from __future__ import annotations
 
@@ -23,6 +26,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
 
 NameResolver = Callable[[str], tuple[Resource, ...]]
+"""Returns the resources that a name in a constraint stands for."""
 
 
 def order_graph(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
@@ -32,6 +36,7 @@ def order_graph(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
     chosen = [order for order in pacemaker.orders if order.mode.lower() in modes]
     for outermost in _top_level_resources(chosen, resolve):
         graph.resource(outermost, "start", backwards=False)
+        # A clone or bundle may be promoted, but only after it has started.
         if outermost.kind not in ("primitive", "group"):
             for resource in outermost.walk():
                 graph.add((resource.id, "start."), (resource.id, "promote>"))
@@ -102,6 +107,7 @@ def colocation_graph(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> 
     chosen = [
         colocation
         for colocation in pacemaker.colocations
+        # A score that is missing or 0 becomes -1, which is below any `min_score` in use.
         if (colocation.score or -1) >= min_score and not colocation.element.get("node-attribute")
     ]
     for outermost in _top_level_resources(chosen, resolve):
@@ -137,6 +143,7 @@ def constraint_pairs(
     sizes = [
         sum(1 for _ in resource_set.element.all("resource_ref")) for resource_set in constraint.sets
     ]
+    # Two neighbouring sets give at most one pair for each combination of their members.
     if sum(size * next_size for size, next_size in pairwise(sizes)) <= MAX_SET_PAIRS:
         yield from constraint.pairs()
 
@@ -172,7 +179,8 @@ def _add_simple_order(
 
 
 def _add_set_order(graph: Graph, order: Order, attribute: str, resolve: NameResolver) -> None:
-    """Adds the sets of an order, one after the other."""
+    """Adds the sets of an order, one after the other. `attribute` is the attribute of a set that holds its
+    action."""
     previous: tuple[Iterable[Resource], str] | None = None
     for resource_set in order.sets:
         phase = (resource_set.element.get(attribute) or "start").lower()
@@ -196,8 +204,10 @@ def _add_order_edges(
     second: tuple[Iterable[Resource], str],
 ) -> None:
     """Adds edges from the end of an action of some resources to the beginning of an action of others.
+    `first` and `second` each hold the resources and their action.
 
-    A group or clone that starts before its own members gets no edge, because that is not a cycle."""
+    A group or clone that is ordered before its own member gets no edge. Its end comes after that member, so
+    the edge would close a cycle in this graph, but Pacemaker has none."""
     (earlier, first_action), (later, then_action) = first, second
     ancestors = {
         outer.id for resource in later for outer in resource.lineage if outer is not resource
@@ -324,6 +334,8 @@ class Graph:
             vertex = previous
             if vertex == start:
                 break
+        # The extra vertices of `between` have no name. A resource has several vertices in a row, but is
+        # listed once.
         names = [name for name, _ in reversed(vertices) if name]
         ids = [name for i, name in enumerate(names) if i == 0 or name != names[i - 1]]
         if len(ids) > 1 and ids[0] == ids[-1]:
@@ -331,7 +343,10 @@ class Graph:
         return Cycle(tuple(ids), tuple(dict.fromkeys(reversed(constraints))))
 
     def resource(self, outermost: Resource, phase: str, *, backwards: bool) -> None:
-        """Adds the edges inside a resource, which lead through its members in sequence or in parallel."""
+        """Adds the edges inside a resource for one phase, which lead through its members in sequence or in
+        parallel.
+
+        `backwards` is for colocations, where a later member of a group depends on the earlier one."""
         todo = [outermost]
         while todo:
             resource = todo.pop()
@@ -467,6 +482,7 @@ def _order_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDe
     for order in pacemaker.orders:
         for first, second in order.pairs() if order.mode == "Mandatory" else ():
             awaited = first.role or "start"
+            # Without sets, `then-action` defaults to `first-action`. The action of a set defaults to start.
             action = second.role or ("start" if second.set else awaited)
             if {awaited, action} <= {"start", "promote"}:
                 dependency = MandatoryDependency(
@@ -483,12 +499,14 @@ def _colocation_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, Mandat
     for colocation in pacemaker.colocations:
         by_node = (colocation.element.get("node-attribute") or "#uname") == "#uname"
         for dependent, primary in colocation.pairs():
+            # Between two members of one set, the score of that set overrides the constraint's.
             set_score = (
                 dependent.set.element.get("score")
                 if dependent.set and dependent.set == primary.set
                 else None
             )
             score = values.score(set_score) if set_score else colocation.score
+            # The fields `by`, `other`, `other_promoted` and `to_promote` of the dependency.
             fields = (
                 colocation.id,
                 primary.name,

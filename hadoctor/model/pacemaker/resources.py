@@ -34,6 +34,7 @@ class AgentSpec(NamedTuple):
     provider: str | None
     type: str
     name: str
+    """The full name, as in the examples above."""
     original: str
     """The name of the original if the agent is a copy under another provider; otherwise the same as
     `name`."""
@@ -47,7 +48,9 @@ def _agent_spec(class_: str, provider: str | None, type: str) -> AgentSpec:
 
 
 class Resource:
-    """A primitive, group, clone or bundle. `parent` is the group, clone or bundle that contains it."""
+    """A primitive, group, clone or bundle. `parent` is the group, clone or bundle that contains it.
+
+    `find` looks up an element by its id, and `defaults` are the rsc_defaults."""
 
     def __init__(
         self, element: Element, parent: Resource | None, find: FindById, defaults: AttributeSets
@@ -88,6 +91,8 @@ class Resource:
 
     @cached_property
     def template(self) -> Element | None:
+        """Returns the `<template>` that the resource uses; None if it uses none, or if that does not
+        exist."""
         name = self.element.get("template")
         element = None if name is None else self._find(name)
         return element if element is not None and element.tag == "template" else None
@@ -112,6 +117,7 @@ class Resource:
 
     @property
     def traits(self) -> Traits:
+        """Returns how the agent must be configured, beyond what its meta-data say."""
         return traits(self.agent.original if self.agent else "")
 
     @property
@@ -125,6 +131,7 @@ class Resource:
         return agent is not None and agent.class_ == "stonith"
 
     def _sets(self, tag: str) -> AttributeSets:
+        """Returns the sets with this tag: those of the template, then those of the resource."""
         sets = [child for child in self.element.children if child.tag == tag]
         if self.template is not None:
             sets[:0] = self.template.all(tag)
@@ -138,6 +145,7 @@ class Resource:
 
     @cached_property
     def own_meta(self) -> AttributeSets:
+        """Returns the meta attributes of the resource and its template, without those of its parents."""
         return self._sets("meta_attributes")
 
     @cached_property
@@ -162,7 +170,7 @@ class Resource:
         return self._defaults.get(name)
 
     def meta_depends(self, name: str) -> bool:
-        """Returns whether a rule determines a meta attribute."""
+        """Returns whether a `<rule>` of the configuration decides the value of a meta attribute."""
         if self._defaults.depends(name):
             return True
         return any(
@@ -238,6 +246,7 @@ class Resource:
             yield from child.primitives()
 
     def walk(self) -> Iterator[Resource]:
+        """Yields the resource and all resources inside it."""
         yield self
         for child in self.children:
             yield from child.walk()

@@ -93,6 +93,7 @@ CONFIG_FILES = {
 }
 """The files by the type of the agent or the name of the unit. A folder ends with a slash. Files that
 differ on purpose are not included: the server-id of a database, the system_id of LVM."""
+# Other names of the services in `CONFIG_FILES`.
 SERVICE_ALIASES = {
     "apache2": "apache",
     "booth": "booth-site",
@@ -109,6 +110,7 @@ def service_files(resource: Resource) -> Iterator[str]:
     if agent is None:
         return
     names = [agent.type] if agent.class_ == "ocf" else []
+    # Drop the suffix and the instance of a unit: `booth@a.service` becomes `booth`.
     names += [unit.rpartition(".")[0].partition("@")[0] for unit in service_units(resource)]
     for name in dict.fromkeys(SERVICE_ALIASES.get(name, name) for name in names):
         yield from CONFIG_FILES.get(name, "").split()
@@ -121,7 +123,8 @@ ABSOLUTE_PATH = re.compile(r"(?<![\w:/.])(?:/[\w.@+-]+){2,12}|^/[\w.@+-]+(?=/?$)
 _OUTPUT_PARAMETER = re.compile(
     r"pid|log(?!in)|state|status|sock|(?<!b)lock|te?mp(?!l)|(?<!r)out|err(?!i)|link", re.I
 )
-"""Matches the names of parameters for files that a service writes itself."""
+"""Matches the names of parameters for files that a service writes itself. The exceptions keep `login`,
+`block`, `template`, `route` and words with `erri` from matching."""
 _CONFIG_PARAMETER = re.compile(r"(?!.*pass).*(?:conf|cfg|script|bin)")
 """Matches the names of parameters for configuration files and programs, but not `passwd_script`, which
 prints a secret."""
@@ -162,6 +165,8 @@ def _parameter_paths(resource: Resource) -> Iterator[tuple[str, str]]:
 
 
 def _agent_path(agent: AgentSpec | None) -> Iterator[str]:
+    """Yields the usual path of an OCF, fence or LSB agent. It yields nothing for other classes, and for a
+    name with a slash, such as stonith:external/sbd."""
     if agent and "/" not in agent.name:
         ocf = f"/usr/lib/ocf/resource.d/{agent.provider}"
         folder = {"ocf": ocf, "stonith": "/usr/sbin", "lsb": "/etc/init.d"}.get(agent.class_)
@@ -185,6 +190,7 @@ def parameter_values(pacemaker: Pacemaker, *names: str) -> set[str]:
 
 
 def mount_points(pacemaker: Pacemaker) -> set[str]:
+    """Returns the directories of all Filesystem resources."""
     filesystems = (
         primitive
         for primitive in pacemaker.primitives
@@ -233,6 +239,8 @@ def double_mounts(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator
                     f" manages it as '{service.id}'"
                 )
                 yield DoubleMount(service, mount, message)
+            # Two mounts of one device count only for a local file system, according to the type in either
+            # of them.
             elif is_same_device(device, mount.device) and LOCAL_FILE_SYSTEMS & {mount.kind, fstype}:
                 message = (
                     f"'{device}' is mounted at boot at '{mount.directory}', although the cluster"
@@ -268,7 +276,10 @@ _DISKLESS_FILE_SYSTEMS = (
 
 
 class StorageStack:
-    """Knows which resources provide a disk and which need one."""
+    """Knows which resources provide a disk and which need one.
+
+    Each table maps the id of a resource to the first primitive in it that is a volume, is a DRBD mirror, or
+    uses a disk."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
         self._volumes: dict[str, Resource] = {}

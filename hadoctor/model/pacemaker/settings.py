@@ -30,6 +30,7 @@ class Setting(NamedTuple):
     pair: Element
     """The `<nvpair>` in this set, which can be a reference."""
     set: Element
+    """The set that contains the pair, e.g. `<meta_attributes>`."""
     conditional: bool = False
     """Whether the set has a rule that decides when the pair applies."""
 
@@ -94,7 +95,7 @@ class AttributeSets:
         return bool(self._maybe)
 
     def depends(self, name: str) -> bool:
-        """Returns whether a rule determines the value of `name`, so that it cannot be known from the
+        """Returns whether a `<rule>` decides the value of `name`, so that it cannot be known from the
         text."""
         return name in self._maybe
 
@@ -143,7 +144,8 @@ def _sort_by_priority(sets: tuple[Element, ...]) -> list[Element]:
         bootstrap = nvset.tag == "cluster_property_set" and nvset.id == BOOTSTRAP_SET_ID
         return bootstrap, score
 
-    # The sort is stable, and of sets with equal scores the last one has priority.
+    # The sort is stable even with `reverse`, so reversing the sets first puts the last of equal scores in
+    # front.
     last_first = reversed(sets)
     return sorted(last_first, key=rank, reverse=True)
 
@@ -185,7 +187,8 @@ class CibNode:
 
     @property
     def is_member(self) -> bool:
-        """Returns whether the node is meant to run corosync."""
+        """Returns whether the node is meant to run corosync. `normal` is the old name of the type
+        `member`."""
         return self.type in ("member", "normal")
 
     @property

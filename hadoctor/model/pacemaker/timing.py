@@ -114,6 +114,7 @@ def _compute_timeouts(pacemaker: Pacemaker, resource: Resource) -> Iterator[Acti
             if timeout is not None:
                 yield timeout
     promotable = resource.promotable is True and _agent_can_promote(resource)
+    # Add the actions that run although they are not configured. The first two are start and stop.
     for name in _NON_RECURRING_ACTIONS if promotable else _NON_RECURRING_ACTIONS[:2]:
         if name not in seen and not unknown:
             timeout = _action_timeout(pacemaker, resource, name, None)
@@ -139,6 +140,8 @@ def _action_timeout(
         source, default = ("default", None) if text is None else ("op_defaults", setting)
     milliseconds = DEFAULT_OP_TIMEOUT if text is None else _cached_timeout(text, pacemaker.target)
     recommended = recommended_timeout(resource, name, operation)
+    # A timeout that follows the vendor's guide is long enough, even if the agent's meta-data recommend
+    # more.
     for action, vendor_timeout in resource.traits.timeouts:
         if action == name and milliseconds >= vendor_timeout:
             recommended = min(recommended or vendor_timeout, vendor_timeout)
@@ -152,7 +155,8 @@ def recommended_timeout(
 ) -> int | None:
     """Returns the milliseconds that the agent recommends for the action `name`, in the role of `operation`.
 
-    Returns None for a monitor with a depth other than 0."""
+    Returns None for a monitor with an OCF_CHECK_LEVEL other than 0, as only the recommendations for level 0
+    are looked up."""
     agent = resource.agent
     if agent is None or (operation is not None and _check_level(operation) not in ("", "0")):
         return None
@@ -174,6 +178,8 @@ def agent_recommendation(
 
 
 def _release_recommendation(agent: agents.Agent, name: str, role: str) -> int | None:
+    """Returns the milliseconds that one release of an agent recommends for an action in this role, or else
+    in any role."""
     actions = [
         action
         for action in agent.actions
@@ -196,6 +202,7 @@ def _cached_timeout(text: str, pacemaker: Target) -> int:
 
 
 def _check_level(operation: ConfiguredOperation) -> str:
+    """Returns the OCF_CHECK_LEVEL or depth of an operation; empty if it has neither."""
     if not operation.params.sets:
         return ""
     for name in ("OCF_CHECK_LEVEL", "depth"):
@@ -230,6 +237,7 @@ def format_milliseconds(milliseconds: int) -> str:
     if milliseconds % 1000:
         return f"{milliseconds}ms"
     whole_seconds = milliseconds // 1000
+    # Whole hours are written as such from two hours on.
     if whole_seconds >= 7200 and whole_seconds % 3600 == 0:
         return f"{whole_seconds // 3600}h"
     return f"{whole_seconds}s"
@@ -239,11 +247,12 @@ def format_milliseconds(milliseconds: int) -> str:
 
 
 class ShortTimeout(NamedTuple):
-    """A timeout that is too short. `allowed` is the timeout, and `need` the milliseconds that the action
-    needs."""
+    """A timeout that is too short."""
 
     allowed: ActionTimeout
+    """The timeout that the configuration allows the action."""
     need: int
+    """The milliseconds that the action needs."""
     unit: bool = False
     """Whether `need` is the time that systemd allows, instead of the agent's recommendation."""
 
@@ -252,7 +261,7 @@ def describe_short_timeouts(
     group: Sequence[ShortTimeout], worst: ShortTimeout, pacemaker: Pacemaker
 ) -> str:
     """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
-    agent recommends 120s`."""
+    agent recommends 120s`. The times in it are those of `worst`."""
     timeout = worst.allowed
     ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *group))]
     authority = "systemd allows" if worst.unit else "the agent recommends"
@@ -281,6 +290,8 @@ def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]
     groups: dict[object, list[ShortTimeout]] = {}
     for short in timeouts:
         timeout = short.allowed
+        # The key is the resource for a timeout on an operation, the span for one in op_defaults, and
+        # otherwise "default".
         key = (
             timeout.resource.id
             if timeout.source == "op"
@@ -326,6 +337,7 @@ def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
 
 
 def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
+    """Yields each failure-timeout above 0, with the resources that it applies to."""
     for setting, resources in _meta_settings(pacemaker, "failure-timeout"):
         milliseconds = cached_interval(setting.value or "", pacemaker.target)
         if milliseconds:
@@ -333,6 +345,8 @@ def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
 
 
 def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
+    """Yields each migration-threshold that is low enough to have an effect, with the resources that it
+    applies to."""
     for setting, resources in _meta_settings(pacemaker, "migration-threshold"):
         failures = values.score(setting.value or "", pacemaker.target)
         if failures is not None and 0 < failures < INEFFECTIVE_THRESHOLD:
@@ -342,8 +356,11 @@ def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
 def _meta_settings(
     pacemaker: Pacemaker, name: str
 ) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
-    """Yields each setting of a meta attribute, with the services that it applies to. The setting in
-    rsc_defaults is also yielded if there are no services at all."""
+    """Yields each setting of a meta attribute, with the services that it applies to. Services are the
+    primitives that are not fence devices.
+
+    The setting in rsc_defaults is also yielded if there are no services at all. Settings that depend on a
+    rule are left out."""
     by_pair: dict[int, tuple[Setting, list[Resource]]] = {}
     default = pacemaker.rsc_defaults.get(name)
     if default is not None and not pacemaker.rsc_defaults.depends(name):

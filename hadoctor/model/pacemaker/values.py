@@ -44,13 +44,15 @@ def boolean(text: str) -> bool | None:
 def integer(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
     """Returns the integer at the beginning of the text. The rest is ignored: `5x` is 5, `1.9` is 1.
 
-    Up to 2.1.5, a number beyond 64 bits is unreadable; later releases limit it."""
+    Before 2.1.9, a number beyond 64 bits is unreadable; later releases limit it."""
     match = _INTEGER.match(text)
     if not match:
         return None
     sign, digits = match.groups()
     digits = digits.lstrip("0") or "0"
+    # A number of more than 19 digits exceeds 64 bits with either sign, so it need not be converted.
     magnitude = int(digits) if len(digits) <= 19 else _INT64_MAX + 2
+    # The range of a signed integer reaches one further below 0 than above.
     limit = _INT64_MAX + (sign == "-")
     if magnitude > limit:
         if pacemaker.before("2.1.9"):
@@ -85,6 +87,7 @@ def milliseconds(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | Non
     if not match or not match[1]:
         return None
     unit = text[match.end() : match.end() + 2].translate(_ASCII_LOWERCASE)
+    # The last entry is for a number without a unit, which means seconds. It must not match an unknown unit.
     for prefix, multiplier, divisor in (*_UNITS, ("", 1000, 1)):
         if unit.startswith(prefix) and (prefix or not unit):
             number = integer(match[1])  # All releases clip a number beyond 64 bits here.
@@ -113,8 +116,9 @@ def interval(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
 def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
     """Returns the effective timeout of an operation in milliseconds.
 
-    The default applies if the text is missing or unreadable, and since 2.1.10 also for 0. 2.1.5 uses only
-    the lowest 32 bits."""
+    The default applies if the text is missing or unreadable, and since 2.1.8 also for 0. Earlier releases
+    use only the lowest 32 bits, and the default if those are negative as a signed integer. Later releases
+    limit the timeout to the highest such integer."""
     millis = None if text is None else milliseconds(text, pacemaker)
     if millis is None:
         return DEFAULT_TIMEOUT
@@ -125,10 +129,11 @@ def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
 
 
 def percentage(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> float | None:
-    """Returns the number of a percentage, which must be directly followed by `%` and not be negative. 2.1.5
-    does not accept a fraction."""
+    """Returns the number of a percentage, which must be directly followed by `%` and not be negative.
+    Releases before 2.1.8 do not accept a fraction."""
     fraction = "" if pacemaker.before(SIGNED_TIMES_SINCE) else r"(?:\.[0-9]*)?"
     match = re.match(rf"\s*\+?([0-9]+{fraction})%", text, re.ASCII)
+    # A number of more than 30 characters counts as unreadable.
     return float(match[1]) if match and len(match[1]) <= 30 else None
 
 
@@ -153,6 +158,8 @@ def duration_seconds(text: str, pacemaker: Target) -> int | None:
     if amounts is None:
         return None
     years, months, days, seconds = amounts
+    # Pacemaker treats the duration as a date, in which years and days begin with 1. So it counts one year
+    # and one day too few. A month has 30 days. The limit of 10,000 years keeps the loop short.
     total = sum(SECONDS_PER_DAY * _days_in_year(year) for year in range(1, min(years, 10_000)))
     total += SECONDS_PER_DAY * 30 * max(months, 0)
     return total + SECONDS_PER_DAY * max(days - 1, 0) + seconds
@@ -161,8 +168,8 @@ def duration_seconds(text: str, pacemaker: Target) -> int | None:
 def _parse_duration(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
     """Returns the years, months, days and seconds of a duration.
 
-    `strict` rejects numbers beyond 32 bits, fractions and an empty duration; 2.1.5 accepts them, with
-    overflows."""
+    `strict` rejects numbers beyond 32 bits, fractions and an empty duration. Releases before 2.1.8 accept
+    them, with overflows."""
     years = months = days = seconds = 0
     in_time = False
     if text[:1] != "P" or text[1:2] in ("", *_WHITESPACE):
@@ -202,9 +209,11 @@ def _parse_number(text: str, at: int, *, strict: bool) -> tuple[int | None, int]
     """Returns the signed number of at most ten digits at `at` (None if there is none), and the position
     after it."""
     first_char = text[at]
+    # A fraction: `strict` rejects it, and otherwise it counts as 0.
     if first_char in ".,":
         end = _skip_digits(text, at + 1, len(text))
         return (None if strict or end == at + 1 else 0), end
+    # Skip a sign, or a `:` before the number.
     start = at + (first_char in "+-:")
     end = _skip_digits(text, start, start + 10)
     if end == start:

@@ -59,6 +59,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
         form, attributes = forms[shape_name], element.attributes
         signature = element_signature(element, shape_name)
         checks = cache.find(signature)
+        # If a valid element had the same attribute names and child tags, only the values need a check.
         if checks is not None and cache.good(checks, element):
             if form.check is not None:
                 yield from form.check(element, version)
@@ -67,6 +68,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
             if not refusals and form.attributes.keys() >= attributes.keys():
                 cache.keep(signature, element, form)
             yield from refusals
+        # Collect the ids and references. They are checked at the end, when all ids are known.
         element_id = attributes.get("id") if form.identified else None
         if (
             element_id is not None
@@ -82,6 +84,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
             spec = form.children.get(child.tag)
             if spec is None:
                 misplaced_ids.update(part.id for part in child.walk())
+            # The children of an open element, which is `<status>`, need no check.
             elif not forms[spec.shape].open:
                 todo.append((child, spec.shape))
     yield from check_duplicate_ids(repeated, first_by_id)
@@ -110,11 +113,7 @@ def check_element(
 
 class _ElementChecker:
     """Checks the attributes and children of one element, and keeps state so that no error is reported
-    twice.
-
-    `meant` holds the names (children as `<tag>`) that were suggested for a misspelt one; they are not
-    reported as missing too. `foreign` is true once an attribute or child of another schema version was
-    found."""
+    twice."""
 
     def __init__(
         self, element: Element, form: ElementForm, schema: Release, nearest: NameSuggester
@@ -123,8 +122,12 @@ class _ElementChecker:
         self.form = form
         self.schema = schema
         self.nearest = nearest
+        """Suggests the known name that a misspelt one resembles."""
         self.meant: set[str] = set()
+        """The names (children as `<tag>`) that were suggested for a misspelt one. They are not reported as
+        missing too."""
         self.foreign = False
+        """Whether the element has an attribute or child that only another version of the schema allows."""
 
     def attributes(self) -> Iterator[ConfigRefusal]:
         """Yields the errors about invalid, unknown and missing attributes."""
@@ -136,6 +139,7 @@ class _ElementChecker:
                     invalid = shape.check_attribute_value(spec.type, value.text)
                     if invalid is not None:
                         yield _invalid_value_refusal(element, name, invalid, spec.type)
+            # XML namespace declarations do not count as attributes, except for `xmlns` with a value.
             elif not name.startswith("xmlns:") and (name != "xmlns" or value.text):
                 yield self.unknown(name)
         for name in form.required:
@@ -156,7 +160,8 @@ class _ElementChecker:
         unused = tuple(
             attribute for attribute in form.attributes if attribute not in element.attributes
         )
-        # The correct name may be in use already, because the crm shell adds some attributes itself.
+        # A name that differs only in case is suggested even if the element has it already. It may not be
+        # the user who wrote it: the crm shell adds some attributes itself.
         lower = name.lower()
         suggestion = lower if lower in form.attributes else self.nearest(name, unused)
         if suggestion is None:
@@ -228,6 +233,7 @@ def _invalid_value_refusal(
 def attribute_name_span(element: Element, name: str) -> Span:
     """Returns the span of an attribute's name, or else of its value, or else of the element."""
     value = element.attributes[name]
+    # A negative offset means that the name is not in the text, as for a score in crm text.
     if value.name_start < 0:
         return element.place(name)
     length = len(name.encode("utf-8", "replace"))
@@ -285,6 +291,8 @@ def check_duplicate_ids(
 
     `first_by_id` holds the first element with each id. If an element was copied with its content, only its
     own id is reported, not the ids of its descendants."""
+    # Both hold `id()` of Python objects: an original with the XML ids inside it, and the descendants of a
+    # copy.
     ids_inside: dict[int, frozenset[str]] = {}
     copied: set[int] = set()
     for element in repeated:
@@ -394,6 +402,8 @@ class ValidElementCache:
 
 
 def element_signature(element: Element, shape_name: str) -> ElementSignature:
+    """Returns the signature of an element. In it, None separates the attribute names from the child
+    tags."""
     if not element.children:
         return (shape_name, *element.attributes)
     return (shape_name, *element.attributes, None, *[child.tag for child in element.children])

@@ -194,7 +194,7 @@ def _check_date_expression(expression: Element, schema: Release) -> Iterator[Con
         return
     required = _REQUIRED_DATE_PARTS[operation]
     allowed = set(required)
-    present = {attribute for attribute in expression.attributes if attribute in ("start", "end")}
+    present = {name for name in expression.attributes if name in ("start", "end")}
     present |= {f"<{part.tag}>" for part in expression.children}
     if operation == "in_range":
         allowed |= {"start", "end", "<duration>"}
@@ -232,7 +232,8 @@ def _check_date_range(
 
 
 def _date_fields(names: str, since: str = "0", until: str = "99") -> tuple[AttributeSpec, ...]:
-    """Returns an optional attribute for each of the space-separated `names`."""
+    """Returns an optional attribute for each of the space-separated `names`. By default all schemas have
+    them."""
     return tuple(attribute(name, since=since, until=until) for name in names.split())
 
 
@@ -292,6 +293,8 @@ def _rule_shapes(suffix: str, source_since: str, parts_since: str) -> tuple[Shap
 
 
 RULE_SHAPES = (
+    # The arguments are the context, the first schema with `value-source`, and the first schema with
+    # `<rsc_expression>`.
     *_rule_shapes("", "2.9", "3.4"),
     *_rule_shapes(":options", "3.0", "3.4"),
     *_rule_shapes(":late", "2.9", "3.5"),

@@ -266,24 +266,29 @@ ALL_SHAPES: tuple[Shape, ...] = (
 
 
 class ElementForm(NamedTuple):
-    """A `Shape` reduced to one version of the schema, with its attributes by name and its children by tag.
-
-    `required` names the required attributes, and `least` holds the required children. `ranks` gives the
-    position of each tag if the order of the children is fixed. `limited` is true if the order is fixed or a
-    child may occur only once. `eithers`, `check` and `open` are as in `Shape`."""
+    """A `Shape` reduced to one version of the schema, with its attributes by name and its children by
+    tag."""
 
     attributes: Mapping[str, AttributeSpec]
     required: tuple[str, ...]
+    """The names of the required attributes."""
     children: Mapping[str, ChildSpec]
     least: tuple[ChildSpec, ...]
+    """The children that must occur at least once."""
     limited: bool
+    """Whether the order of the children is fixed, or a child may occur only once."""
     eithers: tuple[Either, ...]
+    """The choices between attributes and children that exclude each other."""
     ranks: Mapping[str, int]
+    """The position of each tag if the order of the children is fixed; otherwise empty."""
     check: ElementCheck | None
+    """A further check for what the other fields cannot express."""
     open: bool
+    """Whether the schema accepts any attributes and children."""
     other_attributes: Mapping[str, AttributeSpec]
     """The attributes that only other versions of the schema allow here."""
     other_children: Mapping[str, ChildSpec]
+    """The children that only other versions of the schema allow here."""
     identified: bool
     """Whether the attribute `id` is the id of the element, rather than an ordinary name."""
     references: frozenset[str]
@@ -341,6 +346,7 @@ def _possible_groups(groups: tuple[SchemaGroup, ...], known: set[str]) -> tuple[
     possible: list[SchemaGroup] = []
     for candidate in groups:
         any_of = tuple(name for name in candidate.some if name in known)
+        # A group is possible if all that it needs is known, and one of its `some` names if it has any.
         if known.issuperset(candidate.needs) and bool(any_of) == bool(candidate.some):
             allows = tuple(name for name in candidate.allows if name in known)
             possible.append(SchemaGroup(candidate.needs, allows, any_of))

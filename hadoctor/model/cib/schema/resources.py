@@ -254,6 +254,8 @@ class ForbiddenNames(NamedTuple):
 
 
 def _forbidden(what: str, since: str, until: str, names: str) -> ForbiddenNames:
+    """Returns the space-separated `names` as forbidden names. An `until` of 99 means that no later schema
+    allows them."""
     return ForbiddenNames(what, tuple(names.split()), release(since), release(until))
 
 
@@ -285,6 +287,7 @@ _FORBIDDEN_RESOURCE_META = _forbidden("resource meta attribute", "4.0", "99", "r
 _FORBIDDEN_OPERATION_META = _forbidden(
     "operation meta attribute", "4.0", "99", "can_fail role_after_failure"
 )
+# The key is the kind of set. It becomes the suffix in the names of the set's shapes, as in `nvset:op-meta`.
 _FORBIDDEN_BY_CONTEXT: dict[str, tuple[ForbiddenNames, ...]] = {
     "": (),
     "alert": (),
@@ -321,7 +324,8 @@ _FORBIDDEN_BY_CONTEXT: dict[str, tuple[ForbiddenNames, ...]] = {
         ),
     ),
 }
-# The defaults, like the properties, got the newer features of rules and pairs later than resources did.
+# These sets are kept apart from those above because they need other shapes in `_nvset_shapes`: like the
+# properties, they got `value-source` in rules and `id-ref` in pairs only with schema 3.0.
 _FORBIDDEN_IN_DEFAULTS: dict[str, tuple[ForbiddenNames, ...]] = {
     "rsc-defaults": (_FORBIDDEN_RESOURCE_META,),
     "op-defaults": (_FORBIDDEN_OPERATION_META,),
@@ -368,6 +372,8 @@ def _make_name_check(forbidden: tuple[ForbiddenNames, ...]) -> ElementCheck:
             if entry.since <= schema < entry.until and normalized in entry.names:
                 message = f"{entry.what} '{name}' was removed in schema "
                 message += ".".join(map(str, entry.since))
+                # `dated` says that Pacemaker 1 accepted the name, which is true of those that schema 3.0
+                # removed.
                 at, dated = pair.place("name"), entry.since < (4,)
                 yield ConfigRefusal(
                     Stage.SCHEMA, message, at, _replacement(normalized), dated=dated
@@ -390,9 +396,11 @@ def _check_property(pair: Element, schema: Release) -> Iterator[ConfigRefusal]:
 
 
 def _check_infrastructure(pair: Element, name: str) -> Iterator[ConfigRefusal]:
+    """Yields an error if the property cluster-infrastructure has no value, or one that schema 3.0 removed.
+    `name` is its name as written, which may have white space around it."""
     value = pair.get("value")
     if name != "cluster-infrastructure":
-        # White space matters here: only the exact name can have a value.
+        # The schema allows this property only under its exact name, without white space around it.
         message, at = f"unknown property '{name}'", pair.place("name")
         yield ConfigRefusal(Stage.SCHEMA, message, at, near="cluster-infrastructure")
     elif value is None:
@@ -404,6 +412,8 @@ def _check_infrastructure(pair: Element, name: str) -> Iterator[ConfigRefusal]:
 
 
 def _check_fencing_action(pair: Element, name: str) -> Iterator[ConfigRefusal]:
+    """Yields an error if the property stonith-action has a value that schema 4.0 removed, or if its `name`
+    is written with white space around it."""
     if name != "stonith-action":
         message, at = f"unknown property '{name}'", pair.place("name")
         yield ConfigRefusal(Stage.SCHEMA, message, at, near="stonith-action")

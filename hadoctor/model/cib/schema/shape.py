@@ -34,6 +34,7 @@ class AttributeType(NamedTuple):
     an enumeration."""
 
     kind: str
+    """Selects the check in `check_attribute_value`."""
     name: str = ""
     words: tuple[str, ...] = ()
 
@@ -114,6 +115,8 @@ def _parse_integer(text: str) -> int | None:
 
 
 def _is_in_range(value_type: AttributeType, number: int) -> bool:
+    """Returns whether the number is valid for the type INTEGER, NOT_NEGATIVE, POSITIVE or LEVEL (1 to
+    9)."""
     if value_type is INTEGER:
         return True
     if value_type is NOT_NEGATIVE:
@@ -123,6 +126,7 @@ def _is_in_range(value_type: AttributeType, number: int) -> bool:
 
 BEFORE_ALL_SCHEMAS: Release = (0,)
 AFTER_ALL_SCHEMAS: Release = (99,)
+"""The default of `until`. The functions below take these two bounds as the texts "0" and "99"."""
 
 
 class AttributeSpec(NamedTuple):
@@ -170,8 +174,8 @@ class SchemaGroup(NamedTuple):
 class Either(NamedTuple):
     """A choice between groups, like `<choice>` in RELAX NG.
 
-    An element must match exactly one of the groups, and have no members of the others. Unless `required` is
-    true, it may also have no members of any group."""
+    An element must match exactly one of the groups, and have no members of the others. If `required` is
+    false, the element may instead leave out all members of all groups."""
 
     groups: tuple[SchemaGroup, ...]
     required: bool
@@ -221,6 +225,7 @@ def child(
     since: str = "0",
     until: str = "99",
 ) -> ChildSpec:
+    """Returns a child element for a shape. `shape` names the child's own shape, and defaults to its tag."""
     return ChildSpec(tag, shape or tag, least, most, release(since), release(until))
 
 
@@ -236,6 +241,7 @@ def group(needs: str = "", *, allows: str = "", some: str = "") -> SchemaGroup:
 def either_of(
     *groups: SchemaGroup, required: bool = True, since: str = "0", until: str = "99"
 ) -> Either:
+    """Returns a choice between these groups."""
     return Either(groups, required, release(since), release(until))
 
 
@@ -246,6 +252,7 @@ XML_WHITESPACE = " \t\r\n"
 """White space in XML."""
 _ASCII_NCNAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
 
+# Both tables hold hexadecimal code points and ranges of them, beyond ASCII.
 _LETTERS = """
     C0-D6 D8-F6 F8-131 134-13E 141-148 14A-17E 180-1C3 1CD-1F0 1F4-1F5 1FA-217 250-2A8 2BB-2C1
     386 388-38A 38C 38E-3A1 3A3-3CE 3D0-3D6 3DA 3DC 3DE 3E0 3E2-3F3 401-40C 40E-44F 451-45C
@@ -290,6 +297,8 @@ def why_not_ncname(text: str) -> str:
     if not text:
         return "it is empty"
     if not is_ncname(text[0]):
+        # Behind `_`, a character is tested as one in the middle of a name, where digits, `-` and `.` are
+        # valid too.
         if is_ncname("_" + text[0]):
             return f"it begins with '{text[0]}'"
         return f"it contains '{text[0]}'"
@@ -317,10 +326,11 @@ def _character_class(table: str) -> str:
 def check_eithers(
     element: Element, present: set[str], choices: tuple[Either, ...], *, lenient: bool
 ) -> Iterator[ConfigRefusal]:
-    """Yields the errors of an element that does not satisfy the choices in `choices`.
+    """Yields the errors of an element that does not satisfy all `choices`.
 
-    `present` holds its attributes by name and its children as `<tag>`. `lenient` means that the element has
-    something that exists only in another schema, which may stand in for what seems to be missing."""
+    `present` holds its attributes by name and its children as `<tag>`. If `lenient` is true, a choice that
+    the element leaves out entirely is no error. That is for an element with an attribute or child of
+    another schema version, which is reported already and may be the missing alternative."""
     reported: set[str] = set()
     for choice in choices:
         for refusal, name in _check_either(element, present, choice, lenient):
@@ -340,28 +350,30 @@ def _check_either(
         return
     if any(_matches_group(group, used) for group in choice.groups):
         return
-    group = max(choice.groups, key=lambda candidate: _match_score(candidate, used))
-    if not used.intersection(group.key):
-        about = " ".join(sorted(group.needs))
+    # No group matches, so report how the element differs from the closest group.
+    closest = max(choice.groups, key=lambda candidate: _match_score(candidate, used))
+    if not used.intersection(closest.key):
+        about = " ".join(sorted(closest.needs))
         alternatives = phrase.either([_format_group(group) for group in choice.groups])
         message = f"<{element.tag}> without {alternatives}"
         yield ConfigRefusal(Stage.SCHEMA, message, element.span), about
         return
-    anchor = next(name for name in group.key if name in used)
-    extra = used.difference(group.members)
+    # The messages name this member as the one that shows which group the author chose.
+    anchor = next(name for name in closest.key if name in used)
+    extra = used.difference(closest.members)
     for name in (member for group in choice.groups for member in group.members if member in extra):
         extra.discard(name)
         message = f"{quote_member(name)} cannot be combined with {quote_member(anchor)}"
         note = Note(member_span(element, anchor), f"{quote_member(anchor)} is here")
         yield ConfigRefusal(Stage.SCHEMA, message, member_span(element, name), "", (note,)), name
-    for name in group.needs:
+    for name in closest.needs:
         if name not in used:
             message = f"{quote_member(anchor)} without {quote_member(name)}"
             if anchor == "id" or name == "id":
                 message = f"<{element.tag}> without {quote_member(name)}"
             yield ConfigRefusal(Stage.SCHEMA, message, element.span), name
-    if group.some and not used.intersection(group.some):
-        names = phrase.either([quote_member(name) for name in group.some])
+    if closest.some and not used.intersection(closest.some):
+        names = phrase.either([quote_member(name) for name in closest.some])
         yield ConfigRefusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
 
 
@@ -374,7 +386,10 @@ def _matches_group(group: SchemaGroup, used: set[str]) -> bool:
 
 
 def _match_score(group: SchemaGroup, used: set[str]) -> tuple[int, int]:
-    """Returns a sort key that is highest for the group that the author most likely meant."""
+    """Returns a sort key that is highest for the group that the author most likely meant.
+
+    Its first number is 3 if the element has all that the group needs, 1 if it has a part of that, and 0 if
+    it has nothing. Its second number counts all members of the group that the element has."""
     needed = sum(name in used for name in group.needs)
     complete = needed == len(group.needs) and (not group.some or not used.isdisjoint(group.some))
     return 2 * (complete and needed > 0) + (needed > 0), sum(

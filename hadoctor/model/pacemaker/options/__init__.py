@@ -35,10 +35,10 @@ def _options_by_name(place: Place, pacemaker: Target) -> Mapping[str, PacemakerO
     """Returns the options that a release reads at a place, by their current and older names. A current name
     overrides an equal older name of another option."""
     rows = [
-        option
+        row
         for source in _VALID_PLACES.get(place, (place,))
-        for option in OPTIONS
-        if option.place is source
+        for row in OPTIONS
+        if row.place is source
     ]
     known = [row for row in rows if row.known_to(pacemaker)]
     by_name = {legacy: row for row in known for legacy in row.legacy}
@@ -54,6 +54,7 @@ def option(
 
     None means that the release stores the name but ignores it."""
     row = _options_by_name(place, pacemaker).get(name)
+    # All node attributes that begin with `#health` share one row.
     if row is None and place is Place.NODE and name.startswith("#health"):
         return _options_by_name(place, pacemaker)["#health"]
     return row
@@ -86,6 +87,7 @@ def spellings(
         filter(None, (option(Place.PROPERTY, alias, pacemaker) for alias in all_names)), None
     )
     accepted = (current.name, *current.legacy) if current else (name,)
+    # The oldest names, such as `stonith_enabled`, work only in a translated CIB.
     older = (
         old
         for (place, old), new in REPLACEMENTS.items()
@@ -108,11 +110,7 @@ def suggest_option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemak
 def places_with_option(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
     """Returns the places that have an option of this name, e.g. operations for a `timeout` that was set on
     a resource."""
-    known = (
-        option
-        for option in OPTIONS
-        if name in (option.name, *option.legacy) and option.known_to(pacemaker)
-    )
+    known = (row for row in OPTIONS if name in (row.name, *row.legacy) and row.known_to(pacemaker))
     return tuple(dict.fromkeys(row.place for row in known))
 
 

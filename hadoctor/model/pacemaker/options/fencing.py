@@ -8,8 +8,10 @@ from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 def _renamed_option(
     old: str, new: str, row: PacemakerOption, release: str = "3.0.2"
 ) -> tuple[PacemakerOption, ...]:
-    """Returns the two rows of an option that `release` renamed. That release warns about the old name, and
-    earlier releases ignore the new name."""
+    """Returns the two rows of an option that `release` renamed from `old` to `new`. `row` supplies all
+    fields except the name.
+
+    That release warns about the old name, and earlier releases ignore the new name."""
     current = row._replace(name=new, since=release, until="", legacy=(old,), legacy_warns=True)
     return row._replace(name=old, until=row.until or release), current._replace(renamed=release)
 

@@ -213,7 +213,8 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
 )
 
 
-# Clones, promotable or not, `ms` included.
+# Options of clones that changed between releases. `OPTIONS` derives a row for each range of releases from
+# them, and lists the other options of clones, promotable or not, `ms` included.
 
 
 _CLONE_PROMOTED_MAX = PacemakerOption(
@@ -236,8 +237,9 @@ _GLOBALLY_UNIQUE = PacemakerOption(
 )
 
 
-# Bundles: the attributes of their container, network and storage. The schema decides which releases
-# accept old forms such as `masters` and `rkt`.
+# An option of bundles that changed between releases. `OPTIONS` also lists the other attributes of their
+# container, network and storage. The schema decides which releases accept old forms such as `masters` and
+# `rkt`.
 
 
 _BUNDLE_PROMOTED_MAX = PacemakerOption(
@@ -249,7 +251,8 @@ _BUNDLE_PROMOTED_MAX = PacemakerOption(
 )
 
 
-# Attributes of an operation; op_defaults takes the same names.
+# Attributes of operations that changed between releases. `OPTIONS` lists the others. op_defaults takes the
+# same names.
 
 
 _RECORD_PENDING = PacemakerOption(
