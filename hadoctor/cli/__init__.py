@@ -41,8 +41,8 @@ COMMANDS = {
 DISK_ERRORS = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 """The errors of a write to a full or broken disk."""
 _NEED_A_READER = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
-"""The commands and options that must stop when nobody reads their output. All others finish, and keep their
-exit code."""
+"""The commands and options that must stop when the pipe of their output is closed, as in `| head`. All
+others discard the rest of their output, finish, and keep their exit code."""
 COMPLETE_VARIABLE = "_HADOCTOR_COMPLETE"
 """The variable by which a shell asks for completions."""
 
@@ -67,14 +67,15 @@ def main(argv: list[str] | None = None) -> None:
         else:
             _run_guarded(arguments)
     except SystemExit as end:
+        # With `argv`, other Python code has called this function, and its process must go on.
         if argv is None and (end.code is None or isinstance(end.code, int)):
             _exit_at_once(end.code or 0)
         raise
 
 
 def _is_plugin(arguments: list[str]) -> bool:
-    """Returns whether hadoctor runs as a Nagios plugin, even if the other options cannot be parsed. With
-    --fix, the exit codes are hadoctor's own."""
+    """Returns whether hadoctor runs as a Nagios plugin. It searches the raw arguments, so that it also
+    works if typer rejects them. With --fix, hadoctor keeps its usual exit codes, and so is no plugin."""
     words = f" {' '.join(arguments)} ".replace(" --format=", " --format ")
     return " --format nagios " in words and "--fix" not in arguments
 
@@ -92,6 +93,7 @@ def _run_guarded(arguments: list[str]) -> None:
     except BrokenPipeError:
         sys.exit(Exit.CLEAN)  # the reader has seen enough
     except KeyboardInterrupt:
+        # Shells report an end by a signal as 128 plus its number, and SIGINT is 2.
         sys.exit(130)
     except Exception as error:
         if isinstance(error, OSError) and error.errno in DISK_ERRORS:
@@ -113,8 +115,8 @@ def _report_and_exit(message: str, code: int) -> NoReturn:
 
 
 def _open_streams() -> None:
-    """Opens the standard streams that the caller has closed (`2>&-`). Otherwise the next files that hadoctor
-    opens would get their numbers."""
+    """Opens /dev/null for each standard stream that the caller has closed (`2>&-`). Otherwise the next
+    files that hadoctor opens would get the file descriptors 0, 1 or 2."""
     for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
         if getattr(sys, name) is None:
             stream = open("/dev/null", mode, encoding="utf-8")  # noqa: SIM115 - open to the end
@@ -132,6 +134,8 @@ def _exit_at_once(code: int) -> NoReturn:
 
 
 def _run(arguments: list[str]) -> None:
+    """Runs the command that the arguments name, and imports only its module. For the general help and for
+    completion, it loads all commands."""
     import os
 
     if os.environ.get(COMPLETE_VARIABLE) == "complete_bash":

@@ -21,8 +21,11 @@ def poll_all_nodes(
     poll: NodeCollector | None = None,
     earlier: Sequence[NodeResult] = (),
 ) -> Survey:
-    """Polls all nodes over ssh. `on` has the values of --on, and is empty for --all. Ends the program if no
-    node answers."""
+    """Polls all nodes over ssh. Ends the program if no node answers.
+
+    `on` has the values of --on, and is empty for --all. `meanwhile` is called once, while ssh connects.
+    `poll` collects the facts of one node, by default with all probes. Nodes with an `earlier` result are
+    only tried by the route that worked then."""
     destinations = [word.strip() for words in on for word in words.split(",")]
     for destination in destinations:
         if not is_destination(destination):
@@ -33,11 +36,11 @@ def poll_all_nodes(
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
     with showing_progress("waiting for the nodes"), counting_progress() as advance:
-        results = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
-    if not results.visits:
-        say_unreachable(results.unreachable)
+        node_survey = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
+    if not node_survey.visits:
+        say_unreachable(node_survey.unreachable)
         sys.exit(Exit.INPUT)
-    return results
+    return node_survey
 
 
 def say_unreachable(nodes: Sequence[Unreachable]) -> None:

@@ -47,8 +47,8 @@ returns whether it has written the text."""
 
 
 def _precedes_upgrade(path: str, targets: Targets) -> bool:
-    """Returns whether `path` is this machine's own corosync.conf, and the installed corosync may be older
-    than the target."""
+    """Returns whether `path` is this machine's own corosync.conf, and --target names a distribution whose
+    corosync is not known to be installed yet. The running release may then reject the fixed file."""
     if not targets.distribution or not is_local_conf(path):
         return False
     installed = with_installed(DEFAULTS).corosync
@@ -77,7 +77,9 @@ class Fixer:
         self.changed: list[str] = []
         """The language of each text that was changed, or would be with --diff."""
         self.failed: list[str] = []
+        """A message for each file whose fixes could not be written."""
         self.lines: list[str] = []
+        """The lines to print at the end: the diff, and notes such as why a fix was not applied."""
         self.output: bytes | None = None
         """The text from standard input, fixed or as it was."""
 
@@ -97,8 +99,8 @@ class Fixer:
             yield self._fix_subject(subject, self._keep_for_stdout)
 
     def print_text(self) -> bool:
-        """Prints the text of standard input, including the part that was too large to read. Returns False if
-        there is none."""
+        """Prints the text of standard input, followed by the part that was too large to read. Returns
+        False, and prints nothing, with --diff or if the input did not come from standard input."""
         if self.output is None or self.options.diff:
             return False
         sys.stdout.buffer.write(self.output)
@@ -117,14 +119,15 @@ class Fixer:
             print(self.summary() + copy, file=sys.stderr)
 
     def summary(self) -> str:
-        """Returns a line with the number of changed files. It does not count fixes: their number would not
-        match that of the findings, as a fix can make others necessary."""
+        """Returns a line with the number of changed files. It does not count fixes: one fix can reveal
+        further findings, so the number would not match the findings that the user saw before."""
         return f"changed {plural(len(self.changed), 'file')}"
 
     @contextmanager
     def handling_stops(self) -> Iterator[None]:
-        """Prints the text of standard input if the block ends early. After a signal, it also reports how
-        many files were changed, and exits."""
+        """Prints the text of standard input if the block ends early, so that the next program in the pipe
+        does not get an empty text. After a signal, it also reports how many files were changed, and
+        exits."""
 
         def stop(number: int, _frame: FrameType | None) -> NoReturn:
             raise _StoppedError(number)
@@ -140,6 +143,7 @@ class Fixer:
             self.print_text()
             if not self.options.diff:
                 say(f"stopped; {self.summary()}, the rest is as it was")
+            # This is the exit code that shells report for an end by the signal.
             sys.exit(128 + stopped.number)
         except Exception:
             self.print_text()
@@ -153,9 +157,11 @@ class Fixer:
         afterwards."""
         if isinstance(subject, Input) or subject.source is None or subject.saved:
             return subject
+        # A file is only fixed if the findings in at least one of its parts count for the exit code.
         if not any(split_uncounted([subject], [])):
             return subject
         path, kind = subject.source.name, subject.input.kind
+        # `read` has the original bytes of a damaged file, for which `source` is the restored text.
         data = subject.read or subject.source.file.data
         if subject.allows is allow_no_edit:
             self.lines.append(
@@ -177,7 +183,9 @@ class Fixer:
         allowed = {Applicability.SAFE} | ({Applicability.UNSAFE} if self.options.unsafe else set())
         choose = self._confirm_fix if self.options.ask else None
         fixed = fix(data, check, frozenset(allowed), choose)
-        # Unsafe, as another release or platform may need the suppression.
+        # Removing a suppression comment that hides nothing is an unsafe fix, as the comment may be needed
+        # for another release or platform. It is left out with --ask and --fixable, and in files that
+        # restrict their edits (`allows`) because they are more than a configuration.
         if self.options.unsafe and not (
             self.options.ask or self.settings.fixable or subject.allows
         ):
@@ -186,6 +194,8 @@ class Fixer:
             title = dropped.finding.fix and dropped.finding.fix.title
             why = f"'{title}' would not help, or cause a new error"
             self.lines.append(printable(f"{path}: {dropped.code}: not fixed: {why}"))
+        # While corosync cannot read some line, `fix` holds back the fixes that remove lines. These are
+        # the ones that are still open, but were neither dropped nor declined.
         unfixed = {reported.code for reported in fixable_findings(fixed.report, frozenset(allowed))}
         if not self.options.ask and (
             unfixed := unfixed.difference(dropped.code for dropped in fixed.dropped)
@@ -213,10 +223,11 @@ class Fixer:
         return mark_uncounted(after, subject.uncounted)
 
     def _write(self, path: str, before: bytes, after: bytes, kind: str) -> bool:
+        """Replaces the file if it still has the content `before`, and returns whether that has worked."""
         try:
             # Even if a signal arrives, a file that was written is counted.
             with deferred_signals():
-                links = replace(path, after, before)
+                other_hard_links = replace(path, after, before)
                 self.changed.append(kind)
         except ChangedError:
             self.failed.append(
@@ -226,10 +237,10 @@ class Fixer:
         except OSError as error:
             self.failed.append(f"{printable(path)}: cannot be replaced: {error.strerror or error}")
             return False
-        if links:
-            noun = "name" if links == 1 else "names"
+        if other_hard_links:
+            noun = "name" if other_hard_links == 1 else "names"
             self.lines.append(
-                f"{printable(path)}: the file has {links} other {noun}, with the old text"
+                f"{printable(path)}: the file has {other_hard_links} other {noun}, with the old text"
             )
         return True
 
@@ -243,9 +254,9 @@ class Fixer:
         assert reported.finding.fix is not None
         place = f"{printable(reported.finding.at.source.name)}:{reported.finding.at.line}"
         print(f"{place}: {reported.code} {printable(reported.finding.message)}", file=sys.stderr)
-        kind = reported.finding.fix.applicability.value
+        safety = reported.finding.fix.applicability.value
         question = (
-            f"  {printable(reported.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d]"
+            f"  {printable(reported.finding.fix.title)} ({safety} fix; d shows the change)? [y/n/d]"
         )
         while True:
             answer = read_answer(question, sys.stderr).lower()

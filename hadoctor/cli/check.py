@@ -301,6 +301,7 @@ def _progress(activity: str, options: Options) -> AbstractContextManager[None]:
 
 
 def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
+    """Returns the baseline that the run reads or writes, or None if it uses none."""
     configured = "" if options.no_baseline else options.baseline or config.baseline
     if not (path := options.write_baseline or configured):
         return None
@@ -311,12 +312,12 @@ def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
 def _refuse_overwriting(options: Options, destinations: list[Destination]) -> None:
     """Ends the program if an output would overwrite an input or the new baseline. This is checked before
     the run, so that --fix has not changed anything yet."""
-    for output in destinations:
-        if output.existing:
-            output.existing.refuse_if_read(options.paths)
+    for destination in destinations:
+        if destination.existing:
+            destination.existing.refuse_if_read(options.paths)
         new_baseline = options.write_baseline
-        if new_baseline and os.path.realpath(output.file) == os.path.realpath(new_baseline):
-            fail(f"--output would overwrite the input {output.file}", Exit.USAGE)
+        if new_baseline and os.path.realpath(destination.file) == os.path.realpath(new_baseline):
+            fail(f"--output would overwrite the input {destination.file}", Exit.USAGE)
 
 
 def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
@@ -326,7 +327,7 @@ def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
     if options.ask and "-" in options.paths:
         fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
     has_stdin_name = options.stdin_name != DEFAULT_OPTIONS.stdin_name
-    formats = {options.format, *(output.format for output in destinations)}
+    formats = {options.format, *(destination.format for destination in destinations)}
     warn_ineffective(
         {
             "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
@@ -351,14 +352,17 @@ def load_config_and_rules(options: Options) -> tuple[Config, RuleSelection]:
 
     try:
         config = _load_config(options)
-        site = []
+        site_rules = []
         if config.rules:
             from hadoctor.engine.site_rules import load_site_rules
 
-            site = load_site_rules(config)
-        select_rules(config.fixable, config.unfixable, site)  # a typo must not let a fix through
+            site_rules = load_site_rules(config)
+        # This call only validates the codes of --fixable and --unfixable.
+        select_rules(
+            config.fixable, config.unfixable, site_rules
+        )  # a typo must not let a fix through
         return config, select_rules(
-            options.select or config.select, options.ignore + config.ignore, site
+            options.select or config.select, options.ignore + config.ignore, site_rules
         )
     except (UnknownCodeError, ConfigError) as error:
         fail(str(error), Exit.USAGE)
@@ -376,7 +380,7 @@ def parse_outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Desti
         if not file:
             fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
         destinations.append(watch_destination(name, file))
-    for name in [options.format, *(output.format for output in destinations)]:
+    for name in [options.format, *(destination.format for destination in destinations)]:
         if name not in formats:
             fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
     if options.fail_on not in FAIL_ON_CHOICES:
@@ -433,12 +437,14 @@ def _read_subjects(
         hook, config.counted, uncounted=not hook, named=() if hook else options.paths
     )
     for number, path in enumerate(options.paths):
+        # A companion, such as the sbd or hosts file, is read together with its configuration.
         if is_companion(path, options.paths):
             continue
         if path != "-":
             inputs = unique_files(subjects([path], targets, unread, search), seen)
             inputs = (_extract_configurations(subject, targets) for subject in inputs)
             yield from fixer.fix_files(inputs) if fixer else inputs
+        # Standard input can be read only once, even if `-` is given twice.
         elif path not in options.paths[:number]:
             yield from _read_stdin_subjects(options.stdin_name, targets, fixer)
 
@@ -479,6 +485,7 @@ def _extract_configurations(
 
 
 def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
+    """Returns the exit code for a report. With `--format nagios`, that is the state of the plugin."""
     from hadoctor.finding import Severity
 
     report = report.with_changes()
@@ -492,12 +499,14 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
         return Exit.UNDONE
     if report.unreadable:
         return Exit.INPUT
-    lowest = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
-    # A baseline or a suppression may hide the listed findings, but says nothing about the rest.
+    lowest_failing = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
+    # A rule with too many findings lists only some, and `cut_off` has their severity. A baseline or a
+    # suppression may hide the listed ones, but says nothing about the others, so the input does not count
+    # as clean.
     cut_off = not options.exit_zero and any(
-        (entry.cut_off or 0) >= lowest for entry in report.cut_off
+        (entry.cut_off or 0) >= lowest_failing for entry in report.cut_off
     )
-    clean = Exit.INPUT if cut_off else Exit.CLEAN
+    code_without_findings = Exit.INPUT if cut_off else Exit.CLEAN
     if fixer is not None and options.diff:
         # An empty diff does not mean that a file is clean: some errors have no fix.
         errors = (
@@ -506,14 +515,17 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
             if reported.severity is Severity.ERROR or reported.finding.blocks
         )
         has_errors = not options.exit_zero and any(errors)
-        return Exit.FINDINGS if fixer.changed or has_errors else clean
-    if not options.exit_zero and any(reported.severity >= lowest for reported in report.findings):
+        return Exit.FINDINGS if fixer.changed or has_errors else code_without_findings
+    if not options.exit_zero and any(
+        reported.severity >= lowest_failing for reported in report.findings
+    ):
         return Exit.FINDINGS
-    # A node with an unknown state is not clean, unless only selected rules were asked for.
+    # A node whose state is partly unknown, or an upgrade check that lacks inputs, does not count as clean,
+    # unless only selected rules were asked for.
     undecided = report.upgrade and report.upgrade.missing
     if (report.unseen or undecided) and not (options.select or options.exit_zero):
         return Exit.INPUT
-    return clean
+    return code_without_findings
 
 
 # `--baseline` and `--write-baseline` of `hadoctor check`.
@@ -526,6 +538,7 @@ class BaselineFile:
     def __init__(self, path: str, *, rewrite: bool) -> None:
         self.path = path
         self.rewrite = rewrite
+        """Whether the run records its findings in the file (--write-baseline)."""
         empty = not os.path.isfile(path) or os.path.getsize(path) == 0
         try:
             self.known = [] if rewrite and empty else load(path)
@@ -566,7 +579,8 @@ def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]
     """Yields each failed action with the path of its CIB. Saved nodes are skipped, as rules report their
     failures."""
     for subject in subjects:
-        # Pacemaker records each failure in an operation with such an ID.
+        # This quick test saves parsing the CIB again: Pacemaker records each failure in an operation whose
+        # ID contains `_last_failure_`.
         if not subject.saved and subject.source and b"_last_failure_" in subject.source.data:
             yield from (
                 (subject.input.path, failure)
@@ -575,6 +589,7 @@ def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]
 
 
 def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
+    """Returns the failed actions in the status section of a CIB; none if it cannot be parsed."""
     from hadoctor.collect.bundle.status import CibStatus
     from hadoctor.collect.probe.query import parse_xml_output
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -588,8 +603,10 @@ def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
         return ()
     if cib is None or not isinstance(model, Pacemaker):
         return ()
+    # The argument is the time at which the CIB was collected, which is unknown for a file.
     state = CibStatus(cib, model).cluster(0)
-    # A probe that finds no agent is harmless if the resource runs on another node.
+    # `unfit` has the errors from the first probe on a node, such as a missing agent. They are harmless if
+    # the resource runs on another node.
     running = {resource.id for resource in state.resources if resource.active}
     return (
         *state.failures,
@@ -601,6 +618,7 @@ def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
 
 
 def schema_text() -> str:
+    """Returns the JSON schema of hadoctor.toml."""
     return read_text(str(Path(__file__).parent.parent / "hadoctor.schema.json"))
 
 
@@ -612,6 +630,7 @@ def config_lines(
     for key, schema in json.loads(schema_text())["properties"].items():
         value = config.written.get(key, schema.get("default"))
         origin = "settings file" if key in config.written else "default"
+        # --ignore adds to the list in the settings file, while the other options replace their setting.
         if overrides.get(key) and value and key == "ignore":
             value, origin = [*value, *overrides[key]], "settings file and command line"
         elif overrides.get(key):
@@ -632,6 +651,7 @@ def _target_lines(targets: Targets, configured: Targets) -> Iterator[str]:
     file."""
     for program, target in targets._asdict().items():
         line = f"target.{program} = {_format_toml(target.words)}"
+        # The origin is "chosen" if --target or the settings file has named the release.
         if target.origin == "chosen":
             same = target == getattr(configured, program)
             yield f"{line}  # {'settings file' if same else 'command line'}"

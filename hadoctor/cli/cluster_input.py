@@ -37,8 +37,10 @@ class ClusterInput(NamedTuple):
     """All that is known about the node that it comes from. For a live node, these are only the
     configurations and `Identity`."""
     live: bool = False
+    """Whether it was read from a running node just now, and not from a file."""
     taken: float = 0.0
-    """The time at which the bundle or the saved facts were collected."""
+    """The time at which the bundle or the saved facts were collected, in seconds since the epoch; otherwise
+    0."""
     route: SshRoute | None = None
     """The route to the node that it comes from, with --all or --on."""
     only_file: bool = False
@@ -56,6 +58,8 @@ class ClusterInput(NamedTuple):
         return Shell.PCS if by_pcs else Shell.CRM
 
     def scheduler(self, limit: float) -> Scheduler:
+        """Returns a scheduler with the timeout `limit` in seconds. With --all or --on, it runs on the node
+        that the configuration comes from."""
         return Scheduler(limit, self.route)
 
     def situation(self, scheduler: Scheduler) -> Situation:
@@ -79,21 +83,18 @@ def read_cluster(
 
 
 def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
-    """Returns a sort key that is highest for the most reliable view of the cluster. A node without quorum
-    does not know what the others do."""
+    """Returns a sort key that is highest for the most reliable view of the cluster. A CIB with a status
+    section comes first. Then comes one from a node with quorum, as a node without it does not know what the
+    others do, and then a whole configuration before a part of one."""
     quorate = cluster.file.cib is not None and cluster.file.cib.get("have-quorum") in ("1", "true")
     return has_status(cluster.file), quorate, cluster.pacemaker.whole
 
 
 def _from_facts(facts: Facts, taken: float = 0.0) -> ClusterInput | Unknown:
-    pacemaker, file = facts.get(Pacemaker), facts.get(PacemakerFile)
+    model, file = facts.get(Pacemaker), facts.get(PacemakerFile)
     if isinstance(file, Unknown):
         return file
-    return (
-        pacemaker
-        if isinstance(pacemaker, Unknown)
-        else ClusterInput(pacemaker, file, facts, False, taken)
-    )
+    return model if isinstance(model, Unknown) else ClusterInput(model, file, facts, False, taken)
 
 
 def _from_nodes(
@@ -115,6 +116,7 @@ def _from_nodes(
             for result in poll_all_nodes(on, poll=probe_configurations).visits
         ]
     for node, route in nodes:
+        # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
         *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))
         assert isinstance(node_subject, Subject)
         cluster = _from_facts(node_subject.facts)
@@ -126,6 +128,7 @@ def _from_nodes(
 
 
 def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[ClusterInput | Unknown]:
+    """Yields the cluster as each node in the files has it, or why there is none."""
     if (
         subject := not paths[1:]
         and os.path.isfile(paths[0])
@@ -155,6 +158,7 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
                 _from_facts(member.facts, taken.get(member.name, 0)) for member in bundled.members
             )
         elif inputs.parts:
+            # `read_cluster` only reports this reason if the pasted text gives no cluster.
             yield Unknown("the input has no CIB; add the output of 'cibadmin --query'")
             yield from (
                 _from_facts(member.facts)
@@ -168,6 +172,7 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
     """Returns the subject of a file that has nothing but a Pacemaker configuration, or else None. Such a
     file needs none of the readers for pasted text."""
     content = language.read_for_conversion(path)
+    # `content` is an error message, or a tuple that begins with the source and its notation.
     if (
         isinstance(content, str)
         or content[1] not in NOTATIONS
@@ -178,4 +183,5 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
     if isinstance(subject, Input) or subject.language != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)
+    # `session` is set if the text is a pasted session of the crm shell.
     return subject if isinstance(file, PacemakerFile) and file.session is None else None

@@ -46,6 +46,7 @@ def convert(
     content = read_for_conversion(file, stdin_name)
     if isinstance(content, str):
         fail(f"{file}: {content}", Exit.INPUT)
+    # `damage` describes harmful alterations of the file, which were undone for reading it.
     source, kind, damage = content
     try:
         with showing_progress("converting"):

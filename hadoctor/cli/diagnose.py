@@ -48,6 +48,8 @@ ALLOW_CHOICES = {
     for disruption in Disruption
     if Disruption.NONE < disruption < Disruption.FENCE_RISK
 }
+"""The values of --allow. A repair without disruption needs no permission, and one with a risk of fencing
+is never applied."""
 
 
 def diagnose(
@@ -203,6 +205,7 @@ def diagnose(
         run_repairs(options, scope, on or [], consent, stop_cluster)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
+    # None means this node alone, and an empty list means --all.
     nodes = on or ([] if all_ else None)
     if watch:
         run_watch(options, nodes, interval or DEFAULT_INTERVAL)
@@ -225,6 +228,7 @@ MAX_CHANGES_SHOWN = 8
 CLEAR_SCREEN = "\033[H\033[2J"
 
 FindingTexts = Mapping[object, str]
+"""The text of each finding, by a key that stays the same from one diagnosis to the next."""
 
 
 def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
@@ -237,13 +241,15 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
     history: deque[str] = deque(maxlen=MAX_CHANGES_SHOWN)
     previous: FindingTexts | None = None
     code = Exit.INPUT
+    # `main` has turned the garbage collector off.
     gc.enable()  # a short run does without, but this one can take hours
     with suppress(KeyboardInterrupt):
         while True:
             try:
                 diagnosis = collector.poll(progress=True)
             except SystemExit as ended:
-                # No node answers, and the reasons were printed. It may just be rebooting.
+                # No node answers, and `poll_all_nodes` has printed why. If an earlier poll has worked, the
+                # nodes may just be rebooting, so keep watching.
                 if previous is None or ended.code != Exit.INPUT:
                     raise
                 code = Exit.INPUT
@@ -276,15 +282,15 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
 def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
     """Returns the text of each finding, keyed by what it is about. The message is not part of the key, as
     it contains counters and times."""
-    state: dict[object, str] = {
+    texts: dict[object, str] = {
         (reported.code, reported.severity, reported.on, reported.finding.about): str(reported)
         for reported in report.findings
         if infos or reported.severity > Severity.INFO
     }
     if report.unseen:
         parts = frozenset((gap.node, gap.part) for gap in report.unseen)
-        state[parts] = "; ".join(unchecked_by_node(report.unseen))
-    return state
+        texts[parts] = "; ".join(unchecked_by_node(report.unseen))
+    return texts
 
 
 def _describe_changes(previous: FindingTexts, current: FindingTexts) -> Iterator[str]:

@@ -130,8 +130,8 @@ class _DrillRun(Dialogue):
         assert isinstance(local_node, str)
         assert isinstance(cib, bytes)
         addresses = floating_ips(pacemaker)
-        held = address_holders(addresses, status.cluster)
-        node = requested or _floating_ip_node(held)
+        node_by_resource = address_holders(addresses, status.cluster)
+        node = requested or _floating_ip_node(node_by_resource)
         members = [node.name for node in status.cluster.nodes if node.type == "member"]
         if node not in members:
             fail(
@@ -142,7 +142,7 @@ class _DrillRun(Dialogue):
             expected = standby_preview(cib, node, pacemaker)
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
-        measured = tuple(address for address in addresses if address.resource in held)
+        measured = tuple(address for address in addresses if address.resource in node_by_resource)
         return DrillPlan(
             node,
             local_node,
@@ -156,7 +156,8 @@ class _DrillRun(Dialogue):
     def _refusals(
         self, diagnosis: Diagnosis, status: PacemakerStatus, plan: DrillPlan
     ) -> tuple[list[str], list[str]]:
-        """Returns why the drill is refused, and which resources would be down without permission."""
+        """Returns two lists of messages: why the drill is refused, and which resources would be down during
+        it. The second list is empty with --allow-down."""
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.running import QuorumState
         from hadoctor.repair.drill import (
@@ -176,6 +177,7 @@ class _DrillRun(Dialogue):
             *blocking_errors(diagnosis.report.findings),
         ]
         objections, stay_down = replica_risks(plan)
+        # The objections from `replica_risks` are only shown if nothing else is wrong.
         refusals += objections if not refusals else ()
         down = plan.expected.down if not self.allow_down else ()
         return refusals, [
@@ -232,10 +234,10 @@ class _DrillRun(Dialogue):
             self.say(text)
 
 
-def _floating_ip_node(held: dict[str, str]) -> str:
+def _floating_ip_node(node_by_resource: dict[str, str]) -> str:
     """Returns the node that has the floating IPs. Ends the program unless there is exactly one such
     node."""
-    nodes = sorted(set(held.values()))
+    nodes = sorted(set(node_by_resource.values()))
     if len(nodes) == 1:
         return nodes[0]
     problem = (
@@ -257,6 +259,7 @@ def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
     if isinstance(cluster, ClusterState):
         consequence = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
         yield f"if a resource doesn't stop in time, {consequence}"
+    # `plan.own` is the node on which hadoctor runs, and which would end the standby.
     if plan.own != plan.node:
         yield (
             f"if '{plan.own}' fails during the test, '{plan.node}' stays on standby until you end that;"

@@ -11,7 +11,8 @@ from hadoctor.report.monitoring import PluginState, line
 
 
 class Exit:
-    """Exit codes; docs/commands.md has the same table, and a test compares them."""
+    """The exit codes. `EXIT_MEANINGS` in `help.py` explains each. docs/commands.md has the same table, and
+    a test compares them."""
 
     CLEAN = 0
     FINDINGS = 1
@@ -22,7 +23,8 @@ class Exit:
 
 
 class Failed(SystemExit):
-    """The command could not do its work."""
+    """The exit after an unexpected error, such as a full disk. `run_as_plugin` turns it into the state
+    UNKNOWN even if a part of the report has been printed."""
 
 
 def say(message: str | list[str]) -> None:
@@ -60,6 +62,7 @@ class _RecordingStream:
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self.last = ""
+        """The last message: the last text that was neither blank nor an indented hint."""
 
     def write(self, text: str) -> int:
         written = self._stream.write(text)
@@ -80,6 +83,7 @@ def run_as_plugin(run: Callable[[], None]) -> None:
         with redirect_stdout(cast(TextIO, stdout)), redirect_stderr(cast(TextIO, stderr)):
             run()
     except SystemExit as end:
+        # The exit code stays if it is 0, or if a report was printed and the code is therefore its state.
         if not end.code or (stdout.last and not isinstance(end, Failed)):
             raise
         if not stdout.last:

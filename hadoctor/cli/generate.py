@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 DESCRIPTION_FILE = "cluster.toml"
 Repeated = list[str] | None
+"""The values of an option that can be repeated."""
 
 
 def generate(
@@ -174,10 +175,15 @@ class OutputOptions(NamedTuple):
     """The options that say what to do with a description."""
 
     into: str | None
+    """The folder to write the files to."""
     allow: tuple[str, ...]
+    """The codes of the rules whose findings do not prevent writing the files."""
     diff: str | None
+    """The folder to compare the files with, instead of writing them."""
     authkey: bool
+    """Whether to create the key of the cluster too."""
     describe: bool
+    """Whether to print the description, instead of generating files."""
 
 
 def _generate_interactively(options: OutputOptions) -> None:
@@ -191,27 +197,28 @@ def _generate_interactively(options: OutputOptions) -> None:
 
 
 def _generate(
-    description: DescriptionText, options: OutputOptions, answers: SavedAnswers | None = None
+    description_text: DescriptionText, options: OutputOptions, answers: SavedAnswers | None = None
 ) -> None:
     """Generates the files, and prints, compares or writes them. `answers` is set if a user sits at a
     terminal and can be asked for more."""
     from hadoctor.report.text import printable
 
     if options.describe:
-        _describe(description)
-    for lost in description.lost:
+        _describe(description_text)
+    for lost in description_text.lost:
         print(printable(f"not kept: {lost}"), file=sys.stderr)
-    cluster = _parse_description(description)
+    cluster = _parse_description(description_text)
     generated = _generate_checked(cluster, options.allow, ask=answers is not None)
     if options.authkey and not cluster.encrypted:
         fail("--authkey: this cluster has no encryption, so it needs no key", Exit.USAGE)
     if options.diff is not None:
         _print_differences(generated.files, options.diff)
-    files = {**generated.files, DESCRIPTION_FILE: description.text.encode()}
+    files = {**generated.files, DESCRIPTION_FILE: description_text.text.encode()}
+    # These are the findings that the description or --allow has accepted.
     for reported in generated.chosen:
         print(f"chosen: {reported.code} {reported.finding.message}")
     _write_or_list(
-        partial(_write_files, files, cluster, description, options.authkey),
+        partial(_write_files, files, cluster, description_text, options.authkey),
         options.into,
         answers,
         sorted(files),
@@ -243,36 +250,36 @@ def _write_or_list(
         ask_for_folder(answers["name"], write)
 
 
-def _describe(description: DescriptionText) -> NoReturn:
-    """Prints the description without secrets, and exits. It may be incomplete: hadoctor reports that when
-    it reads it."""
+def _describe(description_text: DescriptionText) -> NoReturn:
+    """Prints the description without secrets, and exits. The description is not validated here: the user
+    can complete it, and `_parse_description` reports what is missing when it is used."""
     from hadoctor.generate.write_toml import without_secrets
     from hadoctor.report.text import printable
 
-    if description.path is not None:
+    if description_text.path is not None:
         fail("--describe: a description is already given", Exit.USAGE)
-    for lost in description.lost:
+    for lost in description_text.lost:
         print(printable(f"# not kept: {lost}"))
-    print(without_secrets(description.text), end="")
+    print(without_secrets(description_text.text), end="")
     sys.exit(Exit.CLEAN)
 
 
-def _parse_description(description: DescriptionText) -> Description:
+def _parse_description(description_text: DescriptionText) -> Description:
     from hadoctor.generate.read import read
     from hadoctor.generate.values import DescriptionError
     from hadoctor.report.text import printable
 
     try:
-        return read(description.text)
+        return read(description_text.text)
     except DescriptionError as error:
         for problem in error.problems:
             place = (
-                f"{description.path}:{problem.line}:{problem.column}"
-                if description.path
+                f"{description_text.path}:{problem.line}:{problem.column}"
+                if description_text.path
                 else "hadoctor"
             )
             print(printable(f"{place}: error: {problem.message}"), file=sys.stderr)
-        if description.path is None:
+        if description_text.path is None:
             print(
                 "hadoctor: --describe prints the description, for you to complete", file=sys.stderr
             )
@@ -313,17 +320,21 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
 def _write_files(
     files: Mapping[str, bytes],
     cluster: Description,
-    description: DescriptionText,
+    description_text: DescriptionText,
     authkey: bool,
     into: str,
 ) -> None:
+    """Writes the files to the folder `into`. If the description was read from the cluster.toml in that
+    folder, this file is left alone."""
     from hadoctor.cli.generate_folder import write_folder
     from hadoctor.generate.configuration import primitives
     from hadoctor.generate.values import is_secret
 
     copy_path = os.path.join(into, DESCRIPTION_FILE)
     try:
-        is_input = description.path is not None and os.path.samefile(description.path, copy_path)
+        is_input = description_text.path is not None and os.path.samefile(
+            description_text.path, copy_path
+        )
     except OSError:
         is_input = False
     has_secrets = any(

@@ -37,6 +37,7 @@ class FolderError(Exception):
     def __init__(self, message: str, code: int) -> None:
         super().__init__(message)
         self.code = code
+        """The exit code for this error."""
 
 
 def write_folder(
@@ -59,9 +60,11 @@ def write_folder(
             existing = {
                 name: data for name, data in _read_folder(folder_fd).items() if name != input_name
             }
+            # The manifest lists the checksums of the files that an earlier run has written.
             old_manifest = existing.pop(MANIFEST_NAME, b"") or b""
             if existing and not old_manifest:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
+            # A folder that was written in a newer format is refused.
             if why := FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
                 raise FolderError(f"{folder}: {why}", Exit.USAGE)
             if old_conf := existing.get(CONF):
@@ -227,7 +230,7 @@ def ask(question: str, default: str) -> str:
 
 
 def ask_for_folder(name: str, write: Callable[[str], None]) -> None:
-    """Asks for the folder until the files are written."""
+    """Asks for the folder until the files are written. `name`, the name of the cluster, is the default."""
     while True:
         try:
             write(ask("Folder to write the files to", name))

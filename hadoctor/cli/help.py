@@ -30,6 +30,7 @@ class HelpEntry(NamedTuple):
 
     @property
     def term(self) -> str:
+        """Returns the text for the left column of the page, such as `-o, --into FOLDER`."""
         return f"{', '.join(self.names)} {self.value}".strip()
 
 
@@ -39,7 +40,9 @@ class HelpPage(NamedTuple):
     usage: str
     help: str
     sections: dict[str, list[HelpEntry]]
+    """The entries by heading."""
     examples: dict[str, str]
+    """The command lines by their purpose."""
 
 
 def entry_of(parameter: Any) -> HelpEntry:
@@ -86,12 +89,15 @@ def page_of(name: str, command: Any, context: Any) -> HelpPage:
 def page_lines(page: HelpPage, width: int) -> Iterator[str]:
     yield from (f"Usage: {page.usage}", "", *_wrap(page.help, 0, width))
     longest = max(len(entry.term) for entries in page.sections.values() for entry in entries)
+    # A term has two blanks on each side.
     column = min(longest + 4, _HELP_COLUMN)
     for heading, entries in page.sections.items():
         yield from ("", f"{heading}:")
         for entry in entries:
             term, text = f"  {entry.term}  ", _wrap(entry.help, column, width)
             if len(term) > column:
+                # The term gets lines of its own. A long list of choices is broken after a `|`, and
+                # continues with an indent of 6.
                 head, *tail = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", entry.term)
                 yield from (f"  {head}", *(f"      {choices}" for choices in tail), *text)
             else:

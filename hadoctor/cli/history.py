@@ -111,22 +111,22 @@ def run_history(
     if not (inputs or on is not None or any(map(os.path.exists, _CLUSTER_NODE_PATHS))):
         fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
     logs = read_logs(inputs, on, period)
-    account = _find_incidents(logs, period)._replace(chosen=incident)
-    count = len(account.history.incidents)
-    if account.chosen > count:
+    history_report = _find_incidents(logs, period)._replace(chosen=incident)
+    count = len(history_report.history.incidents)
+    if history_report.chosen > count:
         fail(f"there is no incident {incident}: found {count}", Exit.USAGE)
     render_history(
-        options.format, account, sys.stdout, color=use_color(options.color), verbose=verbose
+        options.format, history_report, sys.stdout, color=use_color(options.color), verbose=verbose
     )
     sys.stdout.flush()
     if options.open:
         from hadoctor.cli.output import open_page
 
-        open_page(lambda page: render_history("html", account, page))
+        open_page(lambda page: render_history("html", history_report, page))
     read_paths = [*inputs, *logs.files]
     save_outputs(
         destinations,
-        lambda name, stream: render_history(name, account, stream, verbose=verbose),
+        lambda name, stream: render_history(name, history_report, stream, verbose=verbose),
         read_paths,
         inputs,
     )
@@ -170,10 +170,13 @@ def parse_period(since: str | None, until: str | None, *, live: bool) -> Period:
     now = time.time()
     for option, text in (("--since", since), ("--until", until)):
         try:
+            # This call only checks the form of the text, so the time zone (0) does not matter.
             parse_moment("now" if text is None else text, now, 0, now)
         except ValueError:
             fail(f"{option} takes a time such as {TIME_EXAMPLES}, not {text!r}", Exit.USAGE)
     period = Period(since or "", until or "", DEFAULT_LIVE_PERIOD * live)
+    # The time zone of the logs is not known yet, so the order is only wrong if it is wrong in UTC and in
+    # the two extreme zones. A limit of 0 is an open end.
     limits = [period.limits(now, zone * 3600, now) for zone in (-12, 0, 14)]
     if all(0 < last < first for first, last in limits):
         fail("--since is later than --until", Exit.USAGE)

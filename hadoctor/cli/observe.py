@@ -55,6 +55,7 @@ class Collector:
         return self._with_upgrade(diagnosis)
 
     def _with_upgrade(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Adds the result of the upgrade check to a diagnosis, if --target names a distribution."""
         targets = parse_targets(self.options.target)
         if not targets.distribution:
             return diagnosis
@@ -128,8 +129,13 @@ class Collector:
             )
             for result in survey.visits
         )
-        origin = next((result.name for result in survey.visits if not result.route.destination), "")
-        return Snapshots(members, tuple(survey.unreachable), origin, survey.seconds, survey.visits)
+        # The route to this machine has no ssh destination.
+        local_name = next(
+            (result.name for result in survey.visits if not result.route.destination), ""
+        )
+        return Snapshots(
+            members, tuple(survey.unreachable), local_name, survey.seconds, survey.visits
+        )
 
     def _diagnose_files(self) -> Diagnosis:
         from hadoctor.collect.inputs.language import read_stdin
@@ -174,7 +180,8 @@ def run_diagnose(
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
     if not bundles:
         diagnosis = diagnosis._replace(recent=_recent_incidents_note(diagnosis, on))
-    for_people = "human" in (options.format, *(output[0] for output in destinations))
+    # The first field of a destination is its format.
+    for_people = "human" in (options.format, *(destination[0] for destination in destinations))
     plan = (
         possible_repairs(diagnosis)
         if for_people and not bundles and diagnosis.snapshots.alone
@@ -197,7 +204,7 @@ def run_diagnose(
 
 def _recent_incidents_note(diagnosis: Diagnosis, on: Sequence[str] | None) -> str:
     """Returns a note on recent incidents, with the command that shows them. It is empty if something is
-    wrong now, as that comes first."""
+    wrong now, so that the user attends to that first."""
     from hadoctor.command import sh
     from hadoctor.diagnosis.changes import describe_recent_incident
     from hadoctor.diagnosis.graph import is_current_problem
@@ -205,8 +212,8 @@ def _recent_incidents_note(diagnosis: Diagnosis, on: Sequence[str] | None) -> st
     if any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
         return ""
     incidents = describe_recent_incident(diagnosis.snapshots.members)
-    nodes = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
-    return incidents and f"{incidents}: " + sh("hadoctor history {}", nodes).strip()
+    node_options = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
+    return incidents and f"{incidents}: " + sh("hadoctor history {}", node_options).strip()
 
 
 def _without_expected_gaps(report: Report) -> Report:
@@ -216,6 +223,7 @@ def _without_expected_gaps(report: Report) -> Report:
     from hadoctor.facts.node.gaps import ClusterPart
 
     optional = ClusterPart.MEMBERSHIP, ClusterPart.QUORUM, ClusterPart.FENCING
+    # A gap is a tuple, and contains `NOT_COLLECTED` if its reason is "not in the bundle".
     unseen = (gap for gap in report.unseen if gap.part not in optional or NOT_COLLECTED not in gap)
     return report._replace(unseen=tuple(unseen))
 
@@ -276,8 +284,11 @@ def _load_snapshot(path: str) -> NodeSnapshot:
 def with_comparisons(
     diagnosis: Diagnosis, path: str, saved: Mapping[str, NodeSnapshot]
 ) -> Diagnosis:
+    """Returns the diagnosis with the differences to the `saved` facts, which were read from `path`. Ends
+    the program if they cannot be compared."""
     snapshots = diagnosis.snapshots
     nodes = (member.facts.get(NodeSnapshot) for member in snapshots.members)
+    # `written` is only set for a snapshot that was loaded from a file of saved facts.
     if not snapshots.live and not all(
         isinstance(node, NodeSnapshot) and node.written for node in nodes
     ):

@@ -24,17 +24,18 @@ def join_bash_words(environ: MutableMapping[str, str]) -> str:
     """Joins the words in COMP_WORDS that bash has split. Returns the beginning of the last word, which bash
     keeps on the command line, so that completions must not repeat it."""
     words: list[str] = []
-    split = False
+    after_break = False
     for word in environ["COMP_WORDS"].split("\n")[: int(environ["COMP_CWORD"]) + 1]:
-        breaks = bool(word) and _BASH_WORD_BREAKS.issuperset(word)
-        if words and (breaks or split):
+        is_break = bool(word) and _BASH_WORD_BREAKS.issuperset(word)
+        if words and (is_break or after_break):
             words[-1] += word
         else:
             words.append(word)
-        split = breaks
+        after_break = is_break
     environ["COMP_WORDS"], environ["COMP_CWORD"] = "\n".join(words), str(len(words) - 1)
     last = words[-1]
     prefix = last[: 1 + max(last.rfind(sign) for sign in _BASH_WORD_BREAKS)]
+    # In `--option=VALUE`, the completions are only for the value, so they never contain `--option=`.
     return prefix.partition("=")[2] if prefix.startswith("-") else prefix
 
 
@@ -88,8 +89,8 @@ def complete_nodes(incomplete: str) -> list[str]:
 
 
 def _find_in_cib(pattern: str) -> list[str]:
-    """Returns the matches of `pattern` in the CIB file. Unlike Pacemaker, the file answers at once even if
-    the cluster hangs."""
+    """Returns the matches of `pattern` in the CIB file on disk. It does not ask Pacemaker, as completion
+    must answer at once even if the cluster hangs."""
     import re
 
     from hadoctor.collect.inputs.language import read_bytes
@@ -238,8 +239,11 @@ class Options(NamedTuple):
     no_config: bool = False
     color: str = "auto"
     verbose: bool = False
+    """Whether to show info findings and skipped checks (--verbose)."""
     full: bool = False
+    """Whether to show every finding with its source lines (--full)."""
     open: bool = False
+    """Whether to show the report in the browser (--open)."""
     platform: str | None = None
     profile: str | None = None
     pedantic: bool = False
@@ -251,6 +255,7 @@ class Options(NamedTuple):
     show_files: bool = False
     pre_commit: bool = False
     counted: tuple[str, ...] = ()
+    """The values of --count: further kinds of files in folders whose findings affect the exit code."""
     probe: bool = False
     """The value of --probe, which only `diagnose` has."""
 
@@ -291,8 +296,8 @@ def parse_targets(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
 
 
 def targets_for_node(texts: Iterable[str], installed: Targets) -> Targets:
-    """Returns the releases to check a node for: the chosen ones, except those of a distribution that the
-    node has not been upgraded to yet."""
+    """Returns the releases to check a node for: those that --target names, or else the installed ones. A
+    distribution in --target is a planned upgrade, so its releases do not apply to the node yet."""
     return parse_targets(texts, installed).until_upgrade(installed)
 
 

@@ -35,15 +35,16 @@ class Destination(NamedTuple):
     format: str
     file: str
     existing: WatchedFile | None
+    """Watches the file that would be replaced; None if there is no such file yet."""
 
 
-def watch_destination(name: str, file: str) -> Destination:
-    """Returns the destination for a format and a file, and starts to watch the file if it exists. It must
-    be called before the run reads anything."""
+def watch_destination(format_name: str, file: str) -> Destination:
+    """Returns the destination for a format and a file. If the file exists, a `WatchedFile` notices from now
+    on whether the run reads it, so this must be called before any input is opened."""
     if not os.path.isfile(file):
-        return Destination(name, file, None)
+        return Destination(format_name, file, None)
 
-    return Destination(name, file, WatchedFile(file))
+    return Destination(format_name, file, WatchedFile(file))
 
 
 class _DiscardingPipe(io.FileIO):
@@ -57,8 +58,8 @@ class _DiscardingPipe(io.FileIO):
 
 
 def ignore_broken_pipes() -> None:
-    """Makes standard output and standard error ignore a closed pipe. `| head` must neither turn findings
-    into exit code 0, nor prevent the other outputs."""
+    """Makes standard output and standard error ignore a closed pipe. Otherwise `| head` would end the run
+    early: with exit code 0 despite findings, and without the files of --output."""
     for name in ("stdout", "stderr"):
         stream = getattr(sys, f"__{name}__")
         if stream is getattr(sys, name) and stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):
@@ -79,6 +80,8 @@ def write_report(
     from hadoctor.report import renderer
 
     report, diagnosis = _report_and_diagnosis(result)
+    # Only these two formats show the findings of an upgrade check separately. The others list them with
+    # the rest.
     if options.format not in ("human", "html"):
         report = report.with_changes()
     if options.format == "human" and diagnosis:
@@ -117,6 +120,7 @@ def write_report(
     if report.upgrade and options.format == "human":
         from hadoctor.report import human, terminal
 
+        # `brief` is set if the upgrade check adds no finding to those of `check` that were just printed.
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
         lines = human.upgrade_lines(report.upgrade, brief=brief, selected=bool(options.select))
         terminal.write_terminal(
@@ -148,8 +152,8 @@ def write_outputs(
     ]
     read_paths += (entry.path for entry in (report.uncounted.inputs if report.uncounted else ()))
 
-    def render(name: str, stream: TextIO) -> None:
-        write_report(result, options._replace(format=name, color="never"), stream, plan)
+    def render(format_name: str, stream: TextIO) -> None:
+        write_report(result, options._replace(format=format_name, color="never"), stream, plan)
 
     save_outputs(destinations, render, read_paths, options.paths)
 
@@ -165,11 +169,11 @@ def save_outputs(
     for output in destinations:
         if output.existing:
             output.existing.refuse_if_read(read_paths, searched)
-    for name, file, _ in destinations:
+    for format_name, file, _ in destinations:
         from hadoctor.util.files import put
 
         text = io.StringIO()
-        render(name, text)
+        render(format_name, text)
         try:
             put(file, text.getvalue().encode("utf-8", "backslashreplace"))
         except OSError as error:
@@ -188,8 +192,9 @@ def use_color(choice: str) -> bool:
 
 
 def print_gaps(report: Report, options: Options) -> None:
-    """Prints the upgrade verdict and the unchecked parts of each node on standard error. Formats that have
-    only findings cannot say why a node without any is not healthy, or whether it can be upgraded."""
+    """Prints the upgrade verdict and the unchecked parts of each node on standard error, unless the format
+    is human or json. With a mere list of findings, the user could not tell why a node without findings does
+    not count as healthy, or whether it can be upgraded."""
     if report.upgrade and options.format not in ("human", "json"):
         from hadoctor.report.human import upgrade_verdict
 
@@ -251,6 +256,7 @@ class WatchedFile:
         sys.addaudithook(self._audit_hook)
 
     def _audit_hook(self, event: str, arguments: tuple[Any, ...]) -> None:
+        # Python raises the audit event "open" with the arguments path, mode and flags.
         if event == "open" and arguments[2] & os.O_ACCMODE == os.O_RDONLY:
             with suppress(OSError, ValueError):
                 self._opened |= os.path.samestat(os.stat(arguments[0]), self._state)
@@ -273,8 +279,10 @@ class WatchedFile:
             return False
         if name.endswith(".json"):  # these are also searched for in the folder of a bundle
             with open(path, "rb") as stream:
+                # Saved facts are real inputs. They name their format within their first bytes.
                 return f'"{SAVED_FORMAT}-'.encode() not in stream.read(100)
         prefixes = tuple(os.path.join(os.path.realpath(root), "") for root in searched)
+        # Settings (.toml) and site rules (.py) are real inputs, even in a searched folder.
         return path.startswith(prefixes) and not name.endswith((".toml", ".py"))
 
 
@@ -284,6 +292,8 @@ class WatchedFile:
 def write_page(
     report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, selected: bool
 ) -> None:
+    """Writes the HTML page. It first simulates the loss of each node for the clusters that have no such
+    verdict yet. `selected` says whether --select has limited the rules."""
     from hadoctor.report.html import render
     from hadoctor.report.html.clusters import clusters_of
     from hadoctor.scheduler.verdict.survive import verdicts

@@ -175,6 +175,7 @@ def compare_pacemaker_findings(
     added, removed = _compare_findings(
         *(check(pacemaker.subject(text, CIB, targets)) for text in texts)
     )
+    # The first item of the result has the findings that no comment in `remarks` suppresses.
     unsuppressed = engine.apply_suppressions(
         _move_to_source(added, new), engine.find_suppressions(remarks), None
     )[0]
@@ -182,7 +183,8 @@ def compare_pacemaker_findings(
 
 
 def _without_comments(configuration: Element) -> Element:
-    """Returns a copy without comments, so that each line of its XML is a start tag or an end tag."""
+    """Returns a copy without comments, so that each line of its XML is a start tag or an end tag.
+    `_move_to_source` relies on that to find the element of a line."""
     copy = deep_copy(configuration)
     for element in copy.walk():
         element.comments = ()
@@ -192,6 +194,7 @@ def _without_comments(configuration: Element) -> Element:
 def _move_to_source(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
     """Moves findings from the rendered XML to the same elements in the user's files."""
     lines = findings[0].finding.at.source.data.split(b"\n") if findings else []
+    # Each element has one line with its start tag, and these lines are in the order of `walk`.
     starts = (number for number, line in enumerate(lines, 1) if not line.startswith(b"</"))
     elements = dict(zip(starts, configuration.walk(), strict=False))
 
@@ -214,6 +217,7 @@ def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> Diffe
         unmatched: dict[Hashable, list[Reported]] = {}
         for reported in removed:
             unmatched.setdefault(key(reported), []).append(reported)
+        # Each old finding cancels at most one new finding with the same key.
         added = [
             reported
             for reported in added
@@ -224,15 +228,17 @@ def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> Diffe
 
 
 def _without_subsets(findings: list[Reported], others: list[Reported]) -> list[Reported]:
-    """Returns the findings, except those about a subset of what one of `others` is about. One finding can
-    list several resources; if its list grows, the finding with the shorter list has not been resolved."""
-    lists = [(other.code, set(finding_objects(other.finding))) for other in others]
+    """Returns the findings, except those about a proper subset of what one of `others` is about.
+
+    One finding can list several resources. If its list grows, the old finding with the shorter list must
+    not count as removed. If the list shrinks, the new finding must not count as added."""
+    objects_of_others = [(other.code, set(finding_objects(other.finding))) for other in others]
     return [
         reported
         for reported in findings
         if not any(
             code == reported.code and set(finding_objects(reported.finding)) < about
-            for code, about in lists
+            for code, about in objects_of_others
         )
     ]
 
@@ -241,6 +247,7 @@ def _without_subsets(findings: list[Reported], others: list[Reported]) -> list[R
 
 EXIT_CODES = {PlanOutcome.HARMLESS: Exit.CLEAN, PlanOutcome.DISRUPTIVE: Exit.FINDINGS}
 ProgramPrediction = tuple[ForecastPart, Difference]
+"""The prediction for corosync or Pacemaker, and how the findings about its configuration change."""
 
 
 def run_plan(
@@ -266,6 +273,7 @@ class _Predictor:
         self.options, self.against, self.on = options, against, on
         names = [options.stdin_name if path == "-" else path for path in against]
         self.name = ", ".join(names or on or ()) or "the live cluster"
+        """What the report calls the current configuration."""
         config, self.rules = load_config_and_rules(options)
         self.settings, self.targets = (
             config.settings(),
@@ -278,8 +286,12 @@ class _Predictor:
         subjects = _readable_subjects(inputs)
         if any(subject.language == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
-        scripts = [subject for subject in subjects if COROSYNC in affected_programs(subject)]
-        confs = scripts or [subject for subject in subjects if subject.language == COROSYNC]
+        corosync_scripts = [
+            subject for subject in subjects if COROSYNC in affected_programs(subject)
+        ]
+        confs = corosync_scripts or [
+            subject for subject in subjects if subject.language == COROSYNC
+        ]
         texts = [text for subject in subjects if (text := configuration_text(subject))]
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
@@ -294,7 +306,9 @@ class _Predictor:
             subject.language == COROSYNC for subject in self._old_subjects
         )
         if change and not (
-            only_corosync and scripts and _changes_only_corosync(scripts[0], source)
+            only_corosync
+            and corosync_scripts
+            and _changes_only_corosync(corosync_scripts[0], source)
         ):
             parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
         elif change and (notes := tuple(non_corosync_notes(change.commands))):
@@ -321,8 +335,9 @@ class _Predictor:
 
     @cached_property
     def _old_subjects(self) -> tuple[Subject, ...]:
-        """Returns the subjects of --against if they are all configurations, or else none. A pipe can be
-        read only once, so its subjects are returned even if they are saved facts."""
+        """Returns the subjects of --against if they are all configurations. Otherwise it returns none, and
+        the callers read the paths again as saved facts or bundles. A pipe cannot be read again, so its
+        subjects are returned even if they are saved facts."""
         inputs = [entry for path in self.against for entry in self._read(path)[1]]
         errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
         on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
@@ -356,14 +371,17 @@ class _Predictor:
         self, change: ProposedChange, mode: LoadMode | None, new: Sequence[Subject]
     ) -> ProgramPrediction:
         cluster = self._current_cluster()
-        conf = next(
+        conf_facts = next(
             (subject.facts for subject in self._old_subjects if subject.language == COROSYNC),
             cluster.facts,
         )
-        corosync, template = conf.get(Corosync), isinstance(cluster.facts.get(Template), Template)
+        old_corosync, template = (
+            conf_facts.get(Corosync),
+            isinstance(cluster.facts.get(Template), Template),
+        )
         old = OldCluster(
             ConfigurationText(cluster.pacemaker, cluster.file, template),
-            corosync if isinstance(corosync, Corosync) else None,
+            old_corosync if isinstance(old_corosync, Corosync) else None,
             cluster.taken,
             cluster.live,
             cluster.route,
@@ -392,6 +410,8 @@ class _Predictor:
 
 
 def _changes_only_corosync(script: Subject, source: Source) -> bool:
+    """Returns whether a script changes nothing but corosync.conf. `affected_programs` only looks at pcs
+    commands, so calls of crm and cibadmin are searched for in the text."""
     return affected_programs(script) == {COROSYNC} and not re.search(
         r"\b(?:crm|cibadmin)", source.text
     )

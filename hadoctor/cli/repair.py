@@ -67,6 +67,7 @@ class RepairLoop(Dialogue):
     ) -> None:
         super().__init__(options)
         self.scope, self.consent = scope, consent
+        # These words name the same nodes in the commands that hadoctor suggests.
         self.node_options = (
             [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
         )
@@ -74,34 +75,49 @@ class RepairLoop(Dialogue):
         members = self.planner.diagnosis.snapshots.members
         self.stop_consent = StopConsent({node.name: node.facts for node in members}, may_stop)
         self.planned = RepairPlan()
+        """The latest plan."""
         self.shown: list[Job] = []
+        """All jobs that were shown to the user, also those of earlier plans."""
         self.results: list[JobResult] = []
         self.failed = False
+        """Whether something has failed, so that the run ends with `Exit.UNDONE`."""
         self._brief = scope is Scope.CLUSTER and not options.verbose
+        """Whether a summary may replace the diagnosis before the first plan."""
         self._first_plan: RepairPlan | None = None
         self._introduced = False
+        """Whether the diagnosis or its summary has been shown."""
 
     def run(self) -> None:
-        # The program on other nodes runs as root, even if this one does not.
-        why_not = self.consent.why_not(root=self.scope is not Scope.NODE or os.geteuid() == 0)
+        # With --all, --on or --fix-cluster, hadoctor's agent runs as root on each node, so only a local
+        # repair needs root here.
+        """Plans the repairs, carries them out if that is allowed, and shows the result."""
+        why_no_changes = self.consent.why_not(
+            root=self.scope is not Scope.NODE or os.geteuid() == 0
+        )
         visits = self.planner.diagnosis.snapshots.visits
         if not self._brief:
             self._introduce(brief=False)
         with self.planner.access() as access:
-            if self.scope is not Scope.CLUSTER or (why_not and not self._show_unfinished(access)):
+            # --fix-cluster plans in `_run_jobs`, after it has locked the nodes and finished interrupted
+            # runs. If it may change nothing, it plans here instead, unless there is an interrupted run to
+            # show.
+            if self.scope is not Scope.CLUSTER or (
+                why_no_changes and not self._show_unfinished(access)
+            ):
                 self._plan(access)
             if self.scope is Scope.FILES:
+                # Only the nodes that get a file are locked.
                 visits = [
                     node for node in visits if any(job.node == node.name for job in self.shown)
                 ]
-            if not why_not and (visits or self.scope is Scope.NODE):
+            if not why_no_changes and (visits or self.scope is Scope.NODE):
                 with Sessions(visits, access if self.scope is Scope.NODE else None) as sessions:
                     self._run_jobs(
                         sessions, access if self.scope is Scope.FILES else sessions.access
                     )
             self._conclude(access)
-            if why_not and self.shown:
-                self.say(f"nothing was changed: {why_not}")
+            if why_no_changes and self.shown:
+                self.say(f"nothing was changed: {why_no_changes}")
             if self.scope is Scope.FILES and self._would_do_more(access):
                 self.say(
                     sh("this repairs more: hadoctor diagnose {} --fix-cluster", self.node_options)
@@ -133,7 +149,8 @@ class RepairLoop(Dialogue):
                 ask=not self.consent.yes
             )
             self._report(result)
-            # Repairs of one node do not depend on each other as changes of the whole cluster do.
+            # With --fix alone, the repairs are independent, so the next one is tried after a failure that
+            # did no harm. Jobs on several nodes build on each other, so any failure ends the run.
             if not result.verified and (
                 result.worse or result.interrupted or self.scope is not Scope.NODE
             ):
@@ -163,18 +180,21 @@ class RepairLoop(Dialogue):
         return planned
 
     def _refusal(self, job: Job, sessions: Sessions, access: NodeAccess) -> str:
-        """Asks for a job if necessary. Returns why it is not applied, or an empty string."""
+        """Asks the user to confirm a job if necessary. Returns why the job is not applied, or an empty
+        string."""
         if job.node and not sessions.reached([job.node]):
             why = sessions.unreachable.get(job.node, "it was not in the first plan")
             self.failed |= self.scope is not Scope.CLUSTER
             return f"not applied: {job.node} could not be locked: {why}"
+        # A job without a node is a rollout. It must wait for the jobs that copy files or open blocked
+        # links.
         prerequisite = next((other for other in self.planned.jobs if other.is_prerequisite), None)
         if prerequisite and not job.node:
             return f"not applied: this must come first: {self._job_name(prerequisite)}"
         if refusal := self._consent_refusal(job):
             return refusal
         if not self.consent.yes:
-            # The answer may have taken any time.
+            # The user may have taken long to answer, so check that the job is still in the plan.
             self.planner.diagnose_again()
             if not any(map(job.like, self._plan(access).jobs)):
                 return "skipped because the cluster has changed since the plan"
@@ -207,6 +227,7 @@ class RepairLoop(Dialogue):
         )
         for run in unfinished:
             job = self._show_interrupted(run, sessions.access)
+            # `run.doubt` says why the run must not be resumed, if there is such a reason.
             if refusal := run.doubt or self._consent_refusal(job):
                 self.say(f"- {job.title}: {refusal}")
                 self._say_undo(run)
@@ -235,6 +256,7 @@ class RepairLoop(Dialogue):
         verb = "undo" if run.state is RunState.UNDOING else "finish"
         job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
         if not run.doubt:
+            # `rest` predicts the effect of the remaining steps.
             job = job._replace(prediction=Gate(access, run.rollout.nodes).rest(run))
         self._introduce(brief=True)
         self.shown.append(job)
@@ -298,7 +320,7 @@ class RepairLoop(Dialogue):
         diagnosis = self.planner.diagnosis
         if self.results:
             self.say("")
-            # After a failure, this would offer the same repair again.
+            # After a failure no repairs are offered, as the failed one would be among them.
             offers = self.scope is Scope.NODE and self.human and not self.failed
             self._show_diagnosis(possible_repairs(diagnosis) if offers else None)
         problems = any(finding.severity > Severity.INFO for finding in diagnosis.report.findings)
@@ -312,6 +334,8 @@ class RepairLoop(Dialogue):
             print_json({**document(diagnosis.report), **fields})
 
     def _conclude_node(self, access: NodeAccess, *, problems: bool) -> dict[str, Any]:
+        """Says why nothing was repaired, if problems remain without a plan. Returns the fields for the JSON
+        document."""
         (remaining_plan,) = self.planned.by_node.values()
         selected = self.consent.select
         problems = problems or bool(selected and self.planner.diagnosis.report.findings)
@@ -327,6 +351,8 @@ class RepairLoop(Dialogue):
                 else "--fix has no repair for this: follow the 'fix' lines above"
             )
         repairs = tuple(job.work for job in self.shown if isinstance(job.work, Repair))
+        # In the JSON document, a repair that changed nothing has no state, and a lost connection counts
+        # as stuck.
         states = {Status.UNCHANGED: None, Status.LOST: Status.STUCK.value}
         repaired = [
             self._result_json(result) | {"state": states.get(result.state, result.state.value)}
@@ -339,6 +365,8 @@ class RepairLoop(Dialogue):
         }
 
     def _conclude_files(self) -> dict[str, Any]:
+        """Shows what is left to do after files were distributed. Returns the fields for the JSON
+        document."""
         files = self._first_plan.proposals if self._first_plan else ()
         copies = [
             copy
@@ -350,10 +378,10 @@ class RepairLoop(Dialogue):
             all_installed = {*self.planner.installed}.issuperset(copies)
             title = "what is left to do" if all_installed else "only after all files are installed"
             self.show(jobs.remaining_steps(title, steps))
-        others = self.planned.by_node
-        self.show(jobs.node_plan_lines(others))
-        doubtful = {name for file in self.planned.proposals for name in file.doubtful}
-        if names := ", ".join(sorted(self.planner.causes().keys() & doubtful)):
+        node_plans = self.planned.by_node
+        self.show(jobs.node_plan_lines(node_plans))
+        suspect_nodes = {name for file in self.planned.proposals for name in file.doubtful}
+        if names := ", ".join(sorted(self.planner.causes().keys() & suspect_nodes)):
             self.say(f"for other repairs on {names}, run this again when the files are in use")
         if not files:
             self.say("there is no file to distribute")
@@ -363,20 +391,22 @@ class RepairLoop(Dialogue):
                 "results": [self._result_json(result) for result in self.results],
                 "afterwards": [step._asdict() for step in steps],
                 "other_repairs": {
-                    name: plan_report.plan_object(plan) for name, plan in others.items()
+                    name: plan_report.plan_object(plan) for name, plan in node_plans.items()
                 },
             }
         }
 
     def _conclude_cluster(self, *, problems: bool) -> dict[str, Any]:
+        """Shows what is left to do by hand after --fix-cluster. Returns the fields for the JSON
+        document."""
         manual_plans = {} if self.failed else self.planned.by_hand
         self.show(jobs.node_plan_lines(manual_plans))
-        advice = (
+        has_advice = (
             self.shown
             or self.planned.proposals
             or any(plan.procedures for plan in manual_plans.values())
         )
-        if problems and not advice:
+        if problems and not has_advice:
             self.say(jobs.nothing_planned(self.planned))
         elif manual_plans and (codes := jobs.postponed_codes(self.planned)):
             self.say(f"not planned, because it can wait: add --select {codes}")

@@ -39,8 +39,7 @@ from hadoctor.repair.rollout import run as rollouts
 from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import Notify, is_reacting, poll
-from hadoctor.repair.step import Disruption, Repair, Status, planned_reversibility
-from hadoctor.repair.step import Run as Command
+from hadoctor.repair.step import Disruption, Repair, Run, Status, planned_reversibility
 from hadoctor.report.text import printable
 
 SETTLE_SECONDS = 45.0
@@ -69,13 +68,16 @@ class JobResult(NamedTuple):
 
     job: Job
     identity: str
+    """The ID of the repair or rollout, for `hadoctor undo`."""
     state: Status | RunState
     why: str = ""
     """Why the job was not verified."""
     worse: tuple[str, ...] = ()
     """How the cluster differs from before, beyond what the user has accepted."""
     backup: str = ""
+    """The path of the journal's copy of the first file that was replaced, if any."""
     interrupted: bool = False
+    """Whether a signal has interrupted the job."""
     resumed: bool = False
     """Whether the job has continued an interrupted run, and has reached its end."""
 
@@ -90,7 +92,8 @@ class JobResult(NamedTuple):
         irreversible = isinstance(work, Repair) and not planned_reversibility(work).open
         undo_note = "cannot be undone" if irreversible else f"undo: {undo}"
         if self.resumed:
-            # Not "verified": the record does not say which findings it was for.
+            # The line does not say "verified": the stored run does not name the findings that it should
+            # cure, so they were not checked.
             yield self.state.value
         elif self.state in (Status.KEPT, RunState.DONE) and not self.why:
             yield f"done; {undo_note}" if worse else f"done and verified; {undo_note}"
@@ -114,15 +117,17 @@ class JobRun:
         self._tell = progress_paused()(tell)
         self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
         self._before = planner.report_on(job.node)
-        # No running daemon notices a copy of a file.
-        copy = isinstance(job.work, Transfer)
-        self._baseline = None if copy else Baseline(sessions.access, self._tell)
+        # A copied file has no effect on the running daemons, so there is no health to compare.
+        is_copy = isinstance(job.work, Transfer)
+        self._baseline = None if is_copy else Baseline(sessions.access, self._tell)
         self._losses: list[LiveLoss] | None = None
+        """The result of `_unaccepted_losses`, once it has been measured."""
         self._accepted_meanwhile = Approval(job.disruption, job.prediction.losses)
+        """What the user has accepted for the time of the job, including losses that end with it."""
 
     def carry_out(self, *, ask: bool) -> JobResult:
-        """Applies the job and verifies it. `ask` says whether a user can confirm that a repair has not cut
-        the connection."""
+        """Applies the job and verifies it. With `ask`, the user must confirm a repair of this node that
+        could cut their connection, or else it is rolled back."""
         job = self._job
         if isinstance(job.work, Rollout):
             arguments = self._sessions, self._accepted_meanwhile, self._tell, self._objection
@@ -133,6 +138,7 @@ class JobRun:
             return self._with_damage(self._apply_on_node(job.work, ask=ask))
 
     def resume(self, run: RolloutRun) -> JobResult:
+        """Continues an interrupted run in its direction, which may be an undo, and returns the result."""
         result = JobResult(
             self._job, *rollouts.resume(run, self._sessions, self._accepted_meanwhile, self._tell)
         )
@@ -149,12 +155,12 @@ class JobRun:
                     result = session.begin(work)
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
-                risky = (
+                may_cut_connection = (
                     isinstance(work, Repair) and work.cuts_off and result.status is Status.WAITING
                 )
                 if (
                     not why
-                    and risky
+                    and may_cut_connection
                     and ask
                     and self._planner.scope is Scope.NODE
                     and not ask_to_keep_repair()
@@ -162,6 +168,8 @@ class JobRun:
                     why = "nobody confirmed it"
             except StoppedError as error:
                 why, interrupted = str(error), True
+            # The node waits for a decision: an empty string keeps the change, and a reason rolls it back.
+            # None also rolls it back, and stands for an interruption or a missing confirmation.
             with signals.shield(check=False):
                 if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
                     result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
@@ -190,7 +198,8 @@ class JobRun:
             )
         except RefusedError as error:
             return str(error)
-        # The node's timer would not wait for a long transition.
+        # If a repair could cut the connection, a timer on the node rolls it back unless it is confirmed
+        # soon. There is then no time to measure the losses, as that waits until the cluster has settled.
         if why or (isinstance(work, Repair) and work.cuts_off):
             return why
         return "; ".join(
@@ -228,7 +237,8 @@ class JobRun:
         """Returns the harm that a rollback would do, or an empty string."""
         if isinstance(work, Transfer):
             return ""
-        commands = [step.undo for step in reversed(work.steps) if isinstance(step, Command)]
+        # Each `Run` step runs a command, and `undo` is the command that reverses it.
+        commands = [step.undo for step in reversed(work.steps) if isinstance(step, Run)]
         prediction = Gate(self._sessions.access, self._nodes).undo(
             self._job.node, work.cures, commands
         )
@@ -267,6 +277,7 @@ class Consent(NamedTuple):
     dry_run: bool
     yes: bool
     allowed: Disruption
+    """The highest disruption that --allow permits."""
     select: tuple[str, ...] = ()
 
     def why_not(self, *, root: bool) -> str:
@@ -280,13 +291,16 @@ class Consent(NamedTuple):
         return ""
 
     def refusal(self, job: Job, name: str) -> str:
-        """Returns why a job is not applied: it needs more than was allowed, or the answer was no."""
+        """Returns why a job is not applied: it needs more than was allowed, or the answer was no. Returns
+        an empty string if it may be applied. `name` is what the question calls the job."""
         cost = job.disruption
         if cost is Disruption.FENCE_RISK:
             return "not applied: a node could be fenced"
         missing = []
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")
+        # `intent` is set if the job ends something that a person may have set on purpose. --yes alone
+        # does not cover that.
         if job.intent and self.yes and not self._selects(job):
             codes = job.selection
             missing.append(f"--select {codes}" if codes else "a confirmation without --yes")

@@ -46,8 +46,8 @@ class Scope(Enum):
 
 
 class RepairPlanner:
-    """Diagnoses and plans. `diagnosis` has the findings of the selected rules; a second diagnosis has those
-    of all rules."""
+    """Diagnoses the nodes and plans their repairs. `diagnosis` has the findings of the selected rules, and
+    `full_diagnosis` has those of all rules."""
 
     def __init__(
         self, options: Options, scope: Scope, on: Sequence[str], say: Callable[[str], None]
@@ -63,9 +63,12 @@ class RepairPlanner:
             Collector(options._replace(select=())) if options.select else self.collector
         )
         self._selected = {code for kind in SCOPES for code, _ in self.collector.rules.names(kind)}
+        """The codes of the selected rules."""
         self.installed: list[Transfer] = []
+        """The files that this run has copied to nodes so far."""
         self._set_diagnosis(self.collector.poll(progress=True))
         snapshots = self.diagnosis.snapshots
+        # If the first node has no nodelist, its running corosync may still know the other nodes.
         if scope is Scope.CLUSTER and (
             running := running_nodes(snapshots.visits, snapshots.unreachable)
         ):
@@ -94,6 +97,8 @@ class RepairPlanner:
                 yield access
 
     def hosts(self) -> list[LiveHost]:
+        """Returns the nodes that were reached over ssh, in the form that the distribution of files
+        needs."""
         pythons = {result.name: result.python for result in self.diagnosis.snapshots.visits}
         members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
         return [
@@ -102,8 +107,9 @@ class RepairPlanner:
         ]
 
     def report_on(self, node: str) -> Report:
-        """Returns the report by which a job on this node is judged; without a node, that of the
-        cluster. Raises RefusedError."""
+        """Returns the report by which a job on `node` is judged: the diagnosis of that node alone. For an
+        empty name, it returns the report of the cluster. Raises RefusedError if the node no longer
+        answers."""
         if not node or self.scope is Scope.NODE:
             return self.full_diagnosis.report
         snapshots, collector = self.diagnosis.snapshots, self._full_collector
@@ -132,10 +138,11 @@ class RepairPlanner:
         with showing_progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
-                node_view = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
+                # Without ssh, rollouts are predicted from this node's view of the cluster.
+                gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 planned = repair_plan(
-                    (), (), plans, facts, gate, lambda rollout: node_view().printed(rollout)
+                    (), (), plans, facts, gate, lambda rollout: gate_of_node().printed(rollout)
                 )
                 repairs = planned.by_node[name].repairs
                 return planned._replace(
@@ -146,13 +153,15 @@ class RepairPlanner:
             plans = self._node_plans(files)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
-            opened = {
+            # Repairs that open blocked links come first, so their findings need no procedure for the
+            # cluster.
+            cured_by_opening = {
                 cure.key for repair in repairs if opens_links(repair.cures) for cure in repair.cures
             }
             findings = [
                 reported
                 for reported in self.full_diagnosis.report.findings
-                if (reported.code, reported.finding.about) not in opened
+                if (reported.code, reported.finding.about) not in cured_by_opening
             ]
             procedures = wanted.cluster_procedures(copies, self.hosts(), findings, self._selected)
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
@@ -167,18 +176,19 @@ class RepairPlanner:
         (node,) = diagnosis.snapshots.members
         report, options = diagnosis.report, self.collector.options
 
-        def shown(finding: Reported) -> bool:
+        def is_shown(finding: Reported) -> bool:
             return self._is_selected(finding) and (
                 options.verbose or finding.severity > Severity.INFO
             )
 
-        planned = plan_node(report, node.facts, access.world(node.name), node.targets, shown)
+        planned = plan_node(report, node.facts, access.world(node.name), node.targets, is_shown)
         return sort_by_urgency(
             defer_failed_here(planned, Journal()), report, selected=bool(options.select)
         )
 
     def causes(self) -> dict[str, set[str]]:
-        """Returns their codes by node, with those of info findings if these are shown."""
+        """Returns for each node the codes of the selected root causes on it, and those of info findings if
+        these are shown. A finding that names no node counts for all nodes."""
         report = self.diagnosis.report
         shown = [cause.finding for cause in report.causes]
         if self.collector.options.verbose:
@@ -190,8 +200,8 @@ class RepairPlanner:
         return codes
 
     def _is_selected(self, finding: Reported) -> bool:
-        """Returns whether the rule of a finding is selected, together with any rule that its fix
-        requires."""
+        """Returns whether the rule of a finding is selected. If its fix edits the configuration, the rule
+        that `SELECTED_WITH` names for it must be selected too."""
         fix = finding.finding.fix
         required = (
             SELECTED_WITH.get(finding.code, finding.code) if fix and fix.edits else finding.code
@@ -199,23 +209,26 @@ class RepairPlanner:
         return self._selected >= {finding.code, required}
 
     def _wait_until_idle(self, access: NodeAccess) -> None:
-        polls = []
+        """Waits for the end of a running transition, and diagnoses again if there was one."""
+        was_busy = []
 
         def obstacle() -> str:
-            polls.append(poll(access, access.routes).in_transition)
-            return "the cluster is busy" * polls[-1]
+            was_busy.append(poll(access, access.routes).in_transition)
+            return "the cluster is busy" * was_busy[-1]
 
         wait(obstacle, IDLE_TIMEOUT, self._say)
-        if polls[0]:
+        if was_busy[0]:
             self.diagnose_again()
 
     def _node_plans(self, files: Collection[Proposal]) -> dict[str, Plan]:
-        """Returns the plan of each node. A node that may have a wrong file could give the opposite advice
-        on its own. So a node with the wrong corosync.conf gets no plan, and one with the wrong key only
-        harmless repairs."""
+        """Returns the plan of each node, which is made from that node's facts alone.
+
+        If a node may have a wrong copy of a file, its plan would take that copy for granted, and could
+        contradict the plan for the cluster. So a node with a suspect corosync.conf gets no plan, and one
+        with a suspect authkey gets only repairs that disrupt nothing."""
         collector, snapshots, causes = self._full_collector, self.diagnosis.snapshots, self.causes()
         suspect_files = {name: file.file for file in files for name in file.doubtful}
-        # Loading is not safe in several threads at once.
+        # The rules are loaded before the threads start, as loading them is not thread-safe.
         collector.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()

@@ -58,6 +58,7 @@ def rule(
     if all_ or code is None:
         _print_rules((*all_rules(), *site_rules(config)))
         return
+    # `find_group` returns a pair: the group of rules, and its members.
     built_in, group = find_rule(code), find_group(code)
     if built_in is None and group is not None:
         _print_page(group[0].page)
@@ -108,6 +109,7 @@ def _print_page(page: str) -> None:
     from rich.console import Console
     from rich.markdown import Markdown
 
+    # Every code block is marked as plain text, so that rich does not highlight it as some language.
     Console().print(Markdown(re.sub(r"(?m)^```\w+.*$", "```text", page.strip())))
 
 
@@ -132,6 +134,8 @@ def site_rules(settings: str | None) -> list[Rule]:
 
 
 def run_tests(folder: str | None, settings: str | None) -> NoReturn:
+    """Tests the site rules in a folder, or else those of the settings file, against their pages, and
+    exits."""
     from hadoctor.engine.site_rules import page_failures
 
     rules = (
@@ -152,6 +156,7 @@ def run_tests(folder: str | None, settings: str | None) -> NoReturn:
 
 
 def run_trust(settings: str | None) -> NoReturn:
+    """Allows the site rules of a settings file to run, and exits."""
     path = _load_config_with_rules(settings).path
     if why := why_unsafe(path):
         fail(f"cannot trust {path}: {why}", Exit.USAGE)

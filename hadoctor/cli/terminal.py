@@ -114,8 +114,8 @@ def showing_progress(activity: str | Callable[[], str]) -> Iterator[None]:
     """Shows the activity and its duration if the block takes long. The block may print or ask only while
     the progress is paused. In nested blocks, only the outermost activity is shown.
 
-    A timer signal updates the line: a thread would receive the signals that `undisturbed` holds back.
-    """
+    A timer signal updates the line, not a thread. `util.files.deferred_signals` blocks signals only for the
+    thread that calls it, so a second thread would still receive them while a file is written."""
     _, outer_interval = signal.getitimer(signal.ITIMER_REAL)
     if outer_interval or not _can_show_progress():
         yield
@@ -169,7 +169,8 @@ def counting_progress() -> Iterator[Callable[[str, int], None]]:
 # Prompts.
 
 CONFIRM_TIMEOUT = 100
-"""The seconds in which the operator must confirm a repair. The rollback timer fires a little later."""
+"""The seconds in which the operator must confirm a repair. A little later, a timer on the node rolls the
+repair back."""
 
 
 def show_prompt(prompt: str, stream: TextIO) -> None:

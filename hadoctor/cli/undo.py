@@ -39,8 +39,7 @@ from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import RolloutRun, RunState, merge_records
 from hadoctor.repair.rollout.run import predict_undo, read_runs, undo_run
 from hadoctor.repair.rollout.store import Store
-from hadoctor.repair.sessions import Sessions, read_history, read_journal
-from hadoctor.repair.sessions import local_access as local_machine
+from hadoctor.repair.sessions import Sessions, local_access, read_history, read_journal
 from hadoctor.repair.status import refuse
 from hadoctor.repair.step import CuredSymptom, Status
 from hadoctor.report.text import printable
@@ -98,16 +97,21 @@ class UndoItem(NamedTuple):
     """A repair of one node, or a change of the whole cluster."""
 
     identity: str
+    """The ID of the repair or change, which begins with a timestamp."""
     title: str
     state: str
     node: str = ""
     """The node of the repair. It is empty for this node, and for the whole cluster."""
     notes: str = ""
+    """Remarks for the list, such as why the repair has failed."""
     in_effect: bool = True
+    """Whether the repair is still applied, fully or in part."""
     lasting: str = ""
     """The effects that remain, if no part of the repair can be undone."""
     unreadable: bool = False
+    """Whether its entry in the journal cannot be read."""
     cures: tuple[CuredSymptom, ...] = ()
+    """The findings that the repair has cured."""
 
     @property
     def name(self) -> str:
@@ -130,6 +134,8 @@ def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoIte
             record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
         )
     entry, reversibility = record.entry, record.way
+    # An open state means that the repair is half done. An open reversibility means that an undo is
+    # possible.
     irreversible = not entry.state.open and not reversibility.open
     # A journal of an older release may list a repair as undone although it cannot be undone.
     state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
@@ -229,8 +235,8 @@ def undo_repair(
     all nodes at once."""
     if on is None:
         _warn_of_unfinished_runs()
-        local_access = local_machine(os.uname().nodename, with_installed(DEFAULTS))
-        with Sessions(here=local_access) as sessions:
+        access = local_access(os.uname().nodename, with_installed(DEFAULTS))
+        with Sessions(here=access) as sessions:
             refuse(sessions.unreachable.values())
             _UndoRun(sessions, [], ask=not yes and sys.stdin.isatty()).undo(identity, ())
         return
@@ -242,10 +248,10 @@ def undo_repair(
     with showing_progress("locking the nodes"):
         sessions = Sessions(survey.visits)
     with sessions:
-        undo_run = _UndoRun(
+        undoer = _UndoRun(
             sessions, ["--on", ",".join(on)] if on else ["--all"], ask=not yes, consent=consent
         )
-        undo_run.undo(identity, [node.name for node in survey.unreachable])
+        undoer.undo(identity, [node.name for node in survey.unreachable])
 
 
 class _UndoRun:
@@ -272,6 +278,7 @@ class _UndoRun:
                 print_line(f"interrupted{where}, now {entry.state.value}: {entry.title}")
             # A node whose connection is lost counts as unreachable.
             with suppress(LostError):
+                # Without --all or --on, the key is empty, so that the IDs are shown without a node.
                 journals[name * bool(self._options)] = read_journal(session.connection)
         runs_by_id = {run.identity: run for run in read_runs(sessions)} if self._options else {}
         for name, why in sessions.unreachable.items():
@@ -285,6 +292,7 @@ class _UndoRun:
         item, skipped = choose_item(
             _sorted_items(journals, runs_by_id.values()), identity, how_to_list
         )
+        # Repairs and rollouts use the same word for this state.
         if item.state == RunState.UNDONE.value:
             print_line(f"already undone: {item.description}")
         elif item.identity in runs_by_id:
@@ -301,6 +309,7 @@ class _UndoRun:
         prediction = Gate(access, access.routes).undo(node, item.cures, commands)
         self._confirm(item.description, prediction)
         if self._ask:  # The answer may have taken any time.
+            # The cluster may have changed meanwhile, so the prediction is repeated.
             refuse(Gate(access, access.routes).undo(node, item.cures, commands).objections)
         baseline = Baseline(access, _print_step)
         with showing_progress("undoing"):
@@ -338,6 +347,8 @@ class _UndoRun:
         )
 
     def _confirm(self, description: str, prediction: Prediction) -> None:
+        """Shows the prediction, and asks the user if necessary. Raises RefusedError if the prediction has
+        objections, and exits if the answer is no."""
         refuse(prediction.objections)
         for line in (
             (PREDICTS, *(f"  {line}" for line in prediction.lines)) if prediction.lines else ()
@@ -377,6 +388,7 @@ def _sorted_items(
 
 
 def _node_facts(result: NodeResult) -> Facts:
+    # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
     *_, node_subject = subjects(result.node, DEFAULTS)
     assert isinstance(node_subject, Subject)
     return node_subject.facts

@@ -95,9 +95,12 @@ class WhyArguments(NamedTuple):
     """The arguments of `hadoctor why`."""
 
     name: str
+    """The resource or node that the question is about."""
     not_on: str
+    """The value of --not-on, or an empty string."""
     inputs: Sequence[str]
     on: Sequence[str] | None
+    """The values of --on; empty for --all, and None for this node alone."""
     target: Sequence[str]
 
 
@@ -108,33 +111,42 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         _buffer_stdin()
     cluster = read_cluster(query.inputs, query.on, query.target)
     answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, query)
-    known = answer if isinstance(answer, WhyAnswer) else None
-    if known and isinstance(cluster, ClusterInput) and not (cluster.live or cluster.only_file):
-        known = known._replace(notes=(*known.notes, _origin_note(cluster)))
-    if known and format_ == "human":
-        write_terminal(report.lines(known), sys.stdout, color=use_color(color))
+    explanation = answer if isinstance(answer, WhyAnswer) else None
+    if (
+        explanation
+        and isinstance(cluster, ClusterInput)
+        and not (cluster.live or cluster.only_file)
+    ):
+        explanation = explanation._replace(notes=(*explanation.notes, _origin_note(cluster)))
+    if explanation and format_ == "human":
+        write_terminal(report.lines(explanation), sys.stdout, color=use_color(color))
         sys.stdout.flush()
     history = (
         None if isinstance(cluster, ClusterInput) and cluster.only_file else _read_history(query)
     )
-    past = history and _latest_incident(history, known.name if known else query.name, cluster)
+    past = history and _latest_incident(
+        history, explanation.name if explanation else query.name, cluster
+    )
+    # Without an answer about the present, the logs must at least mention the name.
     if isinstance(answer, Unknown) and not (past and (past.incident or past.named)):
         _give_up(answer, cluster, history, query)
     if isinstance(answer, Unknown) and not query.inputs:
         say(answer.why)
     if format_ == "json":
-        report.write_json(query.name, known, past, sys.stdout)
+        report.write_json(query.name, explanation, past, sys.stdout)
     elif past:
-        write_terminal(report.past_lines(past, alone=not known), sys.stdout, color=use_color(color))
-    if known is None and not query.inputs:
+        write_terminal(
+            report.past_lines(past, alone=not explanation), sys.stdout, color=use_color(color)
+        )
+    if explanation is None and not query.inputs:
         sys.exit(Exit.INPUT)
-    healthy = known.well if known else not (past and past.incident)
+    healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 
 
 def _origin_note(cluster: ClusterInput) -> str:
-    """Returns a note on the time or the file of the state. The input may have several CIBs, none of them
-    current."""
+    """Returns a note that says which time or file the state is from. The user needs it because the input
+    may have several CIBs, none of them current."""
     if cluster.taken:
         return f"this was the state at {time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime(cluster.taken))}"
     return f"this is the state in {cluster.file.source.name}"
@@ -165,6 +177,8 @@ def _node_and_resource_names(cluster: ClusterInput) -> tuple[list[str], list[str
 def _resolve_name(name: str, known: Sequence[str]) -> str:
     """Returns the known name that `name` means, or an empty string. `name` may have the number of a clone
     instance, another case, or an added or missing domain."""
+    # The names are compared as they are, then without an instance number, then without case and domain.
+    # The first form with exactly one match decides.
     forms: tuple[Callable[[str], str], ...] = (
         str,
         plain,
@@ -185,8 +199,9 @@ def _fail_unknown_name(name: str, known: Sequence[str], kind: str) -> NoReturn:
 
 
 def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
-    """Asks the scheduler, or else reads the status. The `Unknown` has no reason if the name is not in the
-    cluster."""
+    """Returns the explanation from the scheduler, or from the status alone if the scheduler cannot be used.
+    If the name is not in the cluster, it returns an `Unknown` with an empty reason, which `_give_up` turns
+    into a suggestion."""
     nodes, resources = _node_and_resource_names(cluster)
     name = _resolve_name(query.name, resources if query.not_on else [*nodes, *resources])
     if not name:
@@ -199,6 +214,8 @@ def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
         if not has_status(cluster.file) and cluster.live:
             return Unknown(_PACEMAKER_DOWN)
         if not has_status(cluster.file) and _cluster_state(cluster):
+            # The scheduler needs the status section. The handler below answers from crm_mon's output
+            # instead.
             raise SchedulerError(_NO_STATUS)
         with (
             showing_progress("asking the scheduler"),
@@ -237,6 +254,8 @@ def _cluster_state(cluster: ClusterInput) -> ClusterState | None:
 def _give_up(
     answer: Unknown, cluster: ClusterInput | Unknown, history: History | None, query: WhyArguments
 ) -> NoReturn:
+    """Ends the program with the reason why there is no answer. For an unknown name, it suggests similar
+    ones."""
     if isinstance(cluster, ClusterInput) and not answer.why:
         nodes, resources = _node_and_resource_names(cluster)
         if query.not_on:

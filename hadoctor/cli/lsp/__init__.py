@@ -65,7 +65,9 @@ def lsp(
 # A session with an editor: the requests and notifications that hadoctor understands.
 
 SYNC_FULL_TEXT = 1
+"""The protocol's TextDocumentSyncKind.Full: the editor sends the whole text with each change."""
 LOG_ERROR = 1
+"""The protocol's MessageType.Error."""
 CAPABILITIES = {
     "textDocumentSync": {
         "openClose": True,
@@ -92,6 +94,7 @@ class Server:
         self._connection = connection
         self._checker = BackgroundChecker(self._publish)
         self._client: Json | None = None
+        """The capabilities of the editor; None until it has sent `initialize`."""
         self._shut_down = False
         self._handlers: dict[str, Callable[[object], object]] = {
             "initialize": self._initialize,
@@ -113,6 +116,7 @@ class Server:
 
     def _receive(self, message: Json) -> None:
         method = str(message.get("method"))
+        # A request has an id, and always gets an answer. An unknown notification is ignored.
         if "id" in message or method in self._handlers:
             self._answer(message, lambda: self._handler(method)(message.get("params")))
 
@@ -126,6 +130,8 @@ class Server:
         return self._handlers[method]
 
     def _answer(self, message: Json, compute: Callable[[], object]) -> None:
+        """Calls `compute`, and sends its result if the message is a request. For a `Deferred` result, that
+        happens when its check has finished."""
         try:
             result = compute()
         except RequestError as error:
@@ -145,10 +151,10 @@ class Server:
             entry = {"type": LOG_ERROR, "message": f"{message['method']}: {error}"}
             self._connection.send(method="window/logMessage", params=entry)
 
-    def _publish(self, document: OpenDocument, diagnostics: list[Diagnostic]) -> None:
+    def _publish(self, open_document: OpenDocument, diagnostics: list[Diagnostic]) -> None:
         params = {
-            "uri": document.uri,
-            "version": document.version,
+            "uri": open_document.uri,
+            "version": open_document.version,
             "diagnostics": [diagnostic.json for diagnostic in diagnostics],
         }
         self._connection.send(method="textDocument/publishDiagnostics", params=params)
@@ -167,9 +173,11 @@ class Server:
         self._submit(params, required_field(params, "textDocument.text", str))
 
     def _change(self, params: object) -> None:
+        # Each change has the whole text, so only the last one matters.
         for change in required_field(params, "contentChanges", list)[-1:]:
             if optional_field(change, "range"):
-                # Our copy is outdated from now on, and its fixes would damage the text.
+                # The server cannot apply a partial change. Its copy of the text is outdated from now on,
+                # and fixes for that copy would damage the editor's text.
                 self._close(params)
                 raise RequestError(document.INVALID_PARAMS, "expected the whole text, not a range")
             self._submit(params, required_field(change, "text", str))
@@ -196,27 +204,30 @@ class Server:
         return self._checker.jobs[uri]
 
     def _hover(self, params: object) -> Json | None:
-        document, _, result = self._job(params)
+        open_document, _, result = self._job(params)
         return hover(
-            document,
-            document.offset(required_field(params, "position", dict)),
+            open_document,
+            open_document.offset(required_field(params, "position", dict)),
             result.result() if result.done() else [],
             markdown="markdown"
             in (optional_field(self._client, "textDocument.hover.contentFormat") or ()),
         )
 
     def _complete(self, params: object) -> list[Json]:
-        document = self._job(params).document
-        return completions(document, document.offset(required_field(params, "position", dict)))
+        open_document = self._job(params).document
+        return completions(
+            open_document, open_document.offset(required_field(params, "position", dict))
+        )
 
     def _code_actions(self, params: object) -> Deferred | list[Json]:
-        document, _, result = self._job(params)
+        open_document, _, result = self._job(params)
         if "quickfix" not in (optional_field(params, "context.only") or ["quickfix"]):
             return []
         first, last = (required_field(params, f"range.{end}.line", int) for end in ("start", "end"))
         versioned = bool(optional_field(self._client, "workspace.workspaceEdit.documentChanges"))
         return Deferred(
-            result, lambda: quick_fixes(document, result.result(), first, last, versioned=versioned)
+            result,
+            lambda: quick_fixes(open_document, result.result(), first, last, versioned=versioned),
         )
 
 
@@ -226,11 +237,11 @@ _SLOT_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cu
 
 
 def hover(
-    document: OpenDocument, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
+    open_document: OpenDocument, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
 ) -> Json | None:
     """Returns the page of the word at an offset, and the explanations of the rules that report it."""
     parts = []
-    slot = _slot_at(document, offset)
+    slot = _slot_at(open_document, offset)
     if slot and slot.page:
         text = slot.page.rstrip()
         parts.append(f"```text\n{text}\n```" if markdown else text)
@@ -248,34 +259,37 @@ def hover(
     return {"contents": {"kind": kind, "value": "\n\n".join(parts)}}
 
 
-def completions(document: OpenDocument, offset: int) -> list[Json]:
+def completions(open_document: OpenDocument, offset: int) -> list[Json]:
     """Returns everything that is valid at an offset. The editor filters it by what was typed."""
-    slot = _slot_at(document, offset)
+    slot = _slot_at(open_document, offset)
     if slot is None:
         return []
-    replaced = document.range(slot.start, slot.end)
-    line_end = document.data[slot.end : document.line_start(document.line_of(slot.end) + 1)]
-    separated = line_end.lstrip().startswith((b":", b"=", b"{"))
+    replaced = open_document.range(slot.start, slot.end)
+    rest_of_line = open_document.data[
+        slot.end : open_document.line_start(open_document.line_of(slot.end) + 1)
+    ]
+    has_separator = rest_of_line.lstrip().startswith((b":", b"=", b"{"))
     return [
         {
             "label": choice.word,
             "kind": choice.kind,
             "detail": choice.detail,
+            # Editors sort by this text, so the padded number keeps the order of the choices.
             "sortText": f"{number:05}",
             "textEdit": {
                 "range": replaced,
-                "newText": choice.word + ("" if separated else choice.separator),
+                "newText": choice.word + ("" if has_separator else choice.separator),
             },
         }
         for number, choice in enumerate(slot.choices)
     ]
 
 
-def _slot_at(document: OpenDocument, offset: int) -> Slot | None:
-    language, source = document.language, document.source
-    if not language or too_large(language, document.data):
+def _slot_at(open_document: OpenDocument, offset: int) -> Slot | None:
+    language, source = open_document.language, open_document.source
+    if not language or too_large(language, open_document.data):
         return None
-    setup, _ = setup_of(document)
+    setup, _ = setup_of(open_document)
     # A script or document may have pcs commands after another kind of configuration.
     slot = cursor.pcs_slot_at(source, offset, setup.targets) if container(source) else None
     if slot or language not in _SLOT_FINDERS or has_markup(source):
@@ -314,21 +328,25 @@ class BackgroundChecker:
         self._changed = Condition()
         Thread(target=self._work, daemon=True).start()
 
-    def submit(self, document: OpenDocument) -> None:
+    def submit(self, open_document: OpenDocument) -> None:
         with self._changed:
-            self._drop(document.uri)
-            slow = min(self._cpu_seconds.setdefault(document.uri, (0, 0))) > QUICK_CHECK_SECONDS
+            self._drop(open_document.uri)
+            slow = (
+                min(self._cpu_seconds.setdefault(open_document.uri, (0, 0))) > QUICK_CHECK_SECONDS
+            )
             due = time.monotonic() + (TYPING_PAUSE if slow else 0)
-            self.jobs[document.uri] = CheckJob(document, due, Future())
+            self.jobs[open_document.uri] = CheckJob(open_document, due, Future())
             self._changed.notify()
 
-    def close(self, document: OpenDocument) -> None:
+    def close(self, open_document: OpenDocument) -> None:
         with self._changed:
-            self._drop(document.uri)
-            del self._cpu_seconds[document.uri]
-            self._publish(document, [])
+            self._drop(open_document.uri)
+            del self._cpu_seconds[open_document.uri]
+            self._publish(open_document, [])
 
     def _drop(self, uri: str) -> None:
+        """Forgets the job of a document. An unfinished one gets an empty result, so that the requests that
+        wait for it are answered."""
         job = self.jobs.pop(uri, None)
         if job and not job.result.done():
             job.result.set_result([])
@@ -344,20 +362,24 @@ class BackgroundChecker:
 
     def _work(self) -> None:
         while True:
-            document, _, result = self._wait_for_job()
+            open_document, _, result = self._wait_for_job()
             start = time.thread_time()
             try:
-                diagnostics = diagnose(document)
+                diagnostics = diagnose(open_document)
             except Exception as error:
                 diagnostics = [
                     notice(
-                        document, f"internal error; please report it: {describe_exception(error)}"
+                        open_document,
+                        f"internal error; please report it: {describe_exception(error)}",
                     )
                 ]
             with self._changed:
-                if costs := self._cpu_seconds.get(document.uri):
-                    self._cpu_seconds[document.uri] = (costs[1], time.thread_time() - start)
+                if cpu_seconds := self._cpu_seconds.get(open_document.uri):
+                    self._cpu_seconds[open_document.uri] = (
+                        cpu_seconds[1],
+                        time.thread_time() - start,
+                    )
                 if not result.done():
                     # In this order: the editor may ask about a finding as soon as it has it.
                     result.set_result(diagnostics)
-                    self._publish(document, diagnostics)
+                    self._publish(open_document, diagnostics)

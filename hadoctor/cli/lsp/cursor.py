@@ -86,7 +86,7 @@ def completions_of(
 
 
 def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
-    slot, known = word_at(source.text, offset), schema_for(targets.corosync)
+    slot, options_schema = word_at(source.text, offset), schema_for(targets.corosync)
     line_start = source.text.rfind("\n", 0, offset) + 1
     key, colon, value = source.text[line_start : slot.start].strip().partition(":")
     if key.startswith("#") or (key and not colon):
@@ -94,9 +94,9 @@ def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | No
     section = ".".join(_enclosing_sections(parse(source, targets.corosync).root, line_start))
     if not colon:
         return slot.with_choices(
-            _corosync_names(known, section), _corosync_page(section, slot.word)
+            _corosync_names(options_schema, section), _corosync_page(section, slot.word)
         )
-    option = known.option(section, key.strip())
+    option = options_schema.option(section, key.strip())
     words = option.words if option and not value else ()
     return slot.with_choices(completions_of(words), _corosync_page(section, key.strip()))
 
@@ -121,11 +121,13 @@ def _corosync_page(section: str, name: str) -> str:
 
 
 def _corosync_names(options_schema: Schema, section: str) -> Iterator[Completion]:
+    """Yields the options and subsections that have an effect in a section."""
     for option in options_schema.options.values():
         if option.section != section or option.dead:
             continue
         keys = [option.key]
         if option.key == "ringX_addr":
+            # corosync 3 supports eight links, and corosync 2 two rings.
             keys = [
                 f"ring{link}_addr" for link in range(8 if options_schema.target.since("3.0") else 2)
             ]
@@ -172,7 +174,9 @@ class Vocabulary(NamedTuple):
 
     release: Target
     place: Place | None = None
+    """The kind of Pacemaker's options that are offered, such as cluster properties, if any."""
     agent: Agent | None = None
+    """The agent whose parameters are offered, if any."""
 
     def name(self, slot: Slot, separator: str = "") -> Slot:
         """Returns the slot with the names as completions."""
@@ -200,6 +204,7 @@ class Vocabulary(NamedTuple):
         return slot.with_choices((), self.page(name)) if value else self.value(slot, name)
 
     def page(self, name: str) -> str:
+        """Returns the explanation of an option or parameter, or an empty string."""
         if self.agent and (parameter := self.agent.parameters.get(name)):
             what = "a deprecated parameter" if parameter.deprecated else "a parameter"
             return f"{name}\n  {what} of {self.agent.name}\n  {explain_agents.summarize_parameter(parameter)}"
@@ -224,6 +229,8 @@ class Vocabulary(NamedTuple):
 
 
 def agent_vocabulary(release: Target, agent: Agent | None, agent_class: str) -> Vocabulary:
+    """Returns the vocabulary for the parameters of an agent. A fence device also takes the parameters that
+    Pacemaker defines for all fence devices."""
     return Vocabulary(release, Place.FENCE if agent_class == "stonith" else None, agent)
 
 
@@ -284,6 +291,8 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     words = _crm_words_before(source, slot.start)
     if not words:
         return None
+    # `before` has the complete words of the statement, such as keyword, id and agent. `prefix` is the
+    # text that directly precedes the slot, such as `ip=`.
     *before, prefix = words
     if not before:
         return (
@@ -305,6 +314,7 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     vocabulary = _crm_vocabulary(text, before, part, targets.pacemaker)
     if prefix:
         return vocabulary.offer_after_equals(slot, prefix)
+    # Containers and constraints refer to resources by id. A location has a node after its resource.
     if tag in CONTAINERS | CONSTRAINTS and part in (before[0], "primitive"):
         pattern = _CRM_NODE_NAME if tag == "rsc_location" and len(before) > 2 else _CRM_RESOURCE_ID
         ids = (name for name in re.findall(pattern, text, re.ASCII) if name not in before)
@@ -320,7 +330,8 @@ def _crm_words_before(source: Source, offset: int) -> list[str]:
         line -= 1
     typed = source.data[source.line_starts[line - 1] : offset]
     typed = re.sub(rb"\A\s*(?:(?:sudo\s+)?crm\s+)?configure\s+", b"", typed)
-    # The x stands in for the rest of the word, which may be in quotes.
+    # Parsing up to the cursor would lose an empty last word, and fail within quotes. So a dummy letter x is
+    # appended, with each possible closing quote, and removed from the result.
     for ending in (b"x", b'x"', b"x'"):
         for statement in parse_crm(Source("", typed + ending)).statements:
             if statement.words and not statement.fault:
@@ -371,6 +382,7 @@ def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     topic, verb = (*before, "", "")[:2]
     if not before or slot.word.startswith("-"):
         return None
+    # After `stonith create ID` or `resource create ID`, the next word is the agent.
     if (topic, verb, len(before)) == ("stonith", "create", 3):
         names = (
             agent_name.removeprefix("stonith:")
@@ -387,6 +399,7 @@ def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     vocabulary = Vocabulary(targets.pacemaker, _pcs_place(before))
     keywords: tuple[str, ...] = ()
     if topic in ("resource", "stonith") and verb in ("create", "update") and len(before) > 2:
+        # The commands are `TOPIC create ID AGENT ARGUMENT...` and `TOPIC update ID ARGUMENT...`.
         arguments = before[4:] if verb == "create" else before[3:]
         name = before[3] if verb == "create" else _agent_in_create_command(source.text, before[2])
         agent = _pcs_agent(topic, name)
@@ -404,10 +417,12 @@ def _pcs_words_before(source: Source, offset: int) -> list[str]:
     word at the offset, and may be empty. Outside a pcs command, the result is one empty word."""
     typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _MAX_PCS_COMMAND_LENGTH) : offset])
     command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
-    # The x stands in for the rest of the word, which may be in quotes.
+    # Splitting up to the cursor would lose an empty last word, and fail within quotes. So a dummy letter x
+    # is appended, with each possible closing quote, and removed from the result.
     for ending in ("x", 'x"', "x'") if command else ():
         with suppress(ValueError):
             *words, last = shlex.split(command[-1] + ending)
+            # The pcs command has ended before the cursor, at a comment, `&`, `|`, `;` or a backtick.
             if any(re.search(r"\A[#&|]|[;`]\Z", word) for word in words):
                 break
             pairs = zip(("", *words), (*words, last[:-1]), strict=True)
@@ -495,6 +510,7 @@ class _Tag(NamedTuple):
     """The offset of the body."""
 
     def get(self, attribute: str) -> str:
+        # Group 1 is the name, and group 2 is the value with its opening quote.
         values = (match[2][1:] for match in _ATTRIBUTE.finditer(self.body) if match[1] == attribute)
         return next(values, "")
 
@@ -565,8 +581,12 @@ def _offer_attribute_values(
     """Returns the slot with the completions for the value of an XML attribute."""
     tag = path[-1]
     if tag.name == "nvpair" and attribute in ("name", "value"):
-        pairs = _cib_vocabulary(text, path, release)
-        return pairs.name(slot) if attribute == "name" else pairs.value(slot, tag.get("name"))
+        vocabulary = _cib_vocabulary(text, path, release)
+        return (
+            vocabulary.name(slot)
+            if attribute == "name"
+            else vocabulary.value(slot, tag.get("name"))
+        )
     if tag.name in _TAGS_WITH_AGENT and attribute in _AGENT_ATTRIBUTES:
         name = _cib_agent_name(text, path)
         parts = _next_agent_parts(name[: _AGENT_ATTRIBUTES.index(attribute)])
@@ -584,6 +604,8 @@ def _offer_attribute_values(
 
 
 def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
+    """Returns the names that the nvpair at the end of `path` can have. They depend on its set, and on the
+    element that owns the set."""
     *_, owner, nvset = ("", "", *(tag.name for tag in path[:-1]))
     if nvset == "cluster_property_set":
         return Vocabulary(release, Place.PROPERTY)
@@ -592,8 +614,8 @@ def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
     if nvset == "instance_attributes" and owner in _TAGS_WITH_AGENT:
         name = _cib_agent_name(text, path)
         return agent_vocabulary(release, agents.agent(*name), name[0])
-    of_node = (owner, nvset) == ("node", "instance_attributes")
-    return Vocabulary(release, Place.NODE if of_node else None)
+    is_node_attribute = (owner, nvset) == ("node", "instance_attributes")
+    return Vocabulary(release, Place.NODE if is_node_attribute else None)
 
 
 def _cib_agent_name(text: str, path: list[_Tag]) -> tuple[str, str, str]:

@@ -32,6 +32,8 @@ class OpenDocument:
         self.path = unquote(parts.path, errors="surrogateescape")
         self.local = parts.scheme == "file" and os.path.isabs(self.path)
         """Whether the file has a folder on this machine, with settings and related files."""
+        # Lone surrogates cannot be encoded, and are replaced. U+DC80 to U+DCFF stay, as `surrogateescape`
+        # uses them for bytes that are not UTF-8.
         self.data = _encode(re.sub("[\ud800-\udc7f\udd00-\udfff]", "\ufffd", text))
         self.source = Source(self.path, self.data)
 
@@ -45,7 +47,8 @@ class OpenDocument:
 
     @cached_property
     def _starts(self) -> list[int]:
-        # The protocol ends a line at any CR, but Neovim keeps a stray one within its line.
+        # These are the offsets at which lines start. The protocol ends a line at any CR, but Neovim keeps a
+        # stray one within its line. So CR only counts as a line end in a text without any LF.
         line_end = b"\n" if b"\n" in self.data else b"\r"
         return [0, *(match.end() for match in re.finditer(line_end, self.data))]
 
@@ -87,7 +90,9 @@ class OpenDocument:
         marked = span.source.data[span.start : span.end].rstrip(b"\r\n")
         if span.source.data == self.data:
             return span.start, span.start + len(marked)
-        # A text that was restored from a mail or a terminal has the same lines, but other columns.
+        # The span is in a copy of the text, from which hadoctor has removed the damage done by a mail
+        # program or a terminal. That copy has the same lines, but other columns. So the marked text is
+        # searched in its line, and the whole line is used unless there is exactly one match.
         start, line = self.line_start(span.line - 1), self._line(span.line - 1)
         if line.count(marked) != 1:
             return start, start + len(line)
@@ -121,6 +126,7 @@ NOT_INITIALIZED = -32002
 MESSAGE_MAX = 2 * SIZE_MAX
 """The largest size of a message in bytes. It has room for the largest input with JSON's escapes."""
 HEADER_MAX = 1024
+"""The largest size of a header line in bytes."""
 
 
 class FramingError(Exception):
@@ -128,6 +134,8 @@ class FramingError(Exception):
 
 
 class RequestError(Exception):
+    """An error that is reported to the editor. `code` is one of the JSON-RPC error codes above."""
+
     def __init__(self, code: int, text: str) -> None:
         super().__init__(text)
         self.code = code
@@ -201,6 +209,7 @@ class EditorConnection:
 # The findings of a document as diagnostics, and their fixes as code actions.
 
 SEVERITIES = {Severity.ERROR: 1, Severity.WARNING: 2, Severity.INFO: 3}
+"""The protocol's DiagnosticSeverity for each severity."""
 UNSAFE_PREFIX = "Unsafe (changes what the cluster does): "
 
 
@@ -265,9 +274,9 @@ def _from_finding(document: OpenDocument, reported: Reported) -> Diagnostic:
             lines.append(f"{at.source.name}:{at.line}: {text}")
     if finding.fix:
         lines.append(f"fix: {finding.fix.title}")
-    plain = _diagnostic(document, document.locate(finding.at), reported.severity, lines)
-    payload = {**plain.json, "code": reported.code, "relatedInformation": related}
-    return plain._replace(json=payload, reported=reported)
+    diagnostic = _diagnostic(document, document.locate(finding.at), reported.severity, lines)
+    payload = {**diagnostic.json, "code": reported.code, "relatedInformation": related}
+    return diagnostic._replace(json=payload, reported=reported)
 
 
 def _diagnostic(
