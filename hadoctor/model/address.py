@@ -23,15 +23,17 @@ class Literal(NamedTuple):
             return ".".join(str(self.value >> shift & 255) for shift in (24, 16, 8, 0))
         return str(self.to_netaddr())
 
-    # These predicates run for every address of every file. With netaddr they would take about ten
-    # times as long, and every check would have to import it.
+    # The next two predicates use bit operations, because they run for every address of every file. With
+    # netaddr they would take about ten times as long, and every check would have to import it.
 
     @property
     def multicast(self) -> bool:
+        """Returns whether the address is in 224.0.0.0/4 or ff00::/8."""
         return self.value >> 28 == 0xE if self.family == 4 else self.value >> 120 == 0xFF
 
     @property
     def loopback(self) -> bool:
+        """Returns whether the address is in 127.0.0.0/8, or is ::1."""
         return self.value >> 24 == 127 if self.family == 4 else self.value == 1
 
     @property
@@ -46,6 +48,7 @@ class Literal(NamedTuple):
 
     @property
     def unspecified(self) -> bool:
+        """Returns whether the address is 0.0.0.0 or ::."""
         return self.value == 0
 
 
@@ -87,6 +90,7 @@ def _parse_dotted_decimal(text: str) -> int | None:
         return None
     value = 0
     for part in parts:
+        # A part with a leading zero is octal, which `_inet_aton` handles.
         if not (part.isascii() and part.isdigit()) or len(part) > 3 or (part[0] == "0" != part):
             return None
         number = int(part)

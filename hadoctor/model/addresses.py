@@ -92,8 +92,10 @@ class AddressUse(NamedTuple):
     then silently ignores it."""
 
     key: str
+    """`ringN_addr`, `bindnetaddr` or `mcastaddr`."""
     entry: Entry
     node: NodelistNode | None
+    """The node that a `ringN_addr` belongs to; None for the other keys."""
     blocks: Blocks | None
 
 
@@ -109,6 +111,7 @@ def address_uses(corosync: Corosync) -> Iterator[AddressUse]:
                     node,
                     _effect_of_bad_node_address(corosync, node, number),
                 )
+    # On these links, each node that can be the local one has an address, so bindnetaddr is not used.
     nodelist_links = set.intersection(
         *(set(node.addresses) for node in corosync.candidates or _NODES_WITHOUT_ADDRESSES)
     )
@@ -126,6 +129,7 @@ def address_uses(corosync: Corosync) -> Iterator[AddressUse]:
 
 
 _NODES_WITHOUT_ADDRESSES = (NodelistNode(0, {}),)
+"""A stand-in for an empty list of nodes, as `set.intersection` needs at least one set."""
 
 
 def _effect_of_bad_node_address(
@@ -136,10 +140,11 @@ def _effect_of_bad_node_address(
     if corosync.target.since("3.0"):
         return Blocks.LOAD if corosync.reads_nodelist or is_local else None
     if is_local:
-        # The first ring is usable, otherwise this would not be the local node; all rings must have
-        # the same family.
+        # In 2.x, `Corosync.local` is a node whose ring0_addr is usable. So only the address of a further
+        # ring can be bad. Corosync rejects that, as all rings must have the same family.
         return Blocks.LOAD if number else None
-    # Without a usable address no node can identify itself; bindnetaddr can replace it.
+    # If no node has a usable ring0_addr, the host cannot find itself in the nodelist. It then needs the
+    # bindnetaddr of an interface section, and without any link there is none.
     if number == 0 and not corosync.candidates and not corosync.links:
         return Blocks.LOAD
     return None

@@ -27,6 +27,7 @@ BROADCAST = address.Literal(4, 0xFFFFFFFF)
 EXAMPLE_CLUSTER_NAMES = ("debian", "hacluster", "cluster", "mycluster", "my_cluster", "ha_cluster")
 """The cluster names of Debian's package, of the crm shell and of the usual guides."""
 _EXAMPLE_NODE_NAME = r"(?i)(?:ha-?)?(?:node|n|host|server|vm|pcmk|pve)[-_]?(?:\d+|[a-c])"
+"""Matches the node names of guides, such as node1, n2, ha-host-a and pve1."""
 
 
 class Cluster:
@@ -67,9 +68,11 @@ def group_by_cluster(files: Iterable[Corosync], hosts: Sequence[str] = ()) -> tu
     `hosts` has the host name for each file if the hosts are examined together. In that case the names are
     enough, because a different address more likely means an outdated file."""
     all_files = tuple(files)
+    # A union-find forest over the indexes of the files: files with the same root are one cluster.
     parents = list(range(len(all_files)))
     # A file without a nodelist joins another file by its cluster name, and a file without IP addresses by
-    # its nodes. So the files with a nodelist are registered under both keys in advance.
+    # its nodes. `_grouping_keys` does not always yield these two keys for that other file, as they would
+    # also join unrelated clusters. So each key is assigned in advance to one file with a nodelist.
     file_by_key: dict[Hashable, int] = {
         key: number
         for number, file in enumerate(all_files)
@@ -124,6 +127,7 @@ def _grouping_keys(file: Corosync, examined_together: bool) -> Iterator[Hashable
     if not file.nodes:
         if name:
             yield name
+        # Without a name and nodes, only the multicast group identifies the cluster.
         for group in multicast_groups(file) if not name else ():
             yield name, group.what, group.ports
         return
@@ -169,6 +173,7 @@ class Claim(NamedTuple):
 
     @property
     def port(self) -> int:
+        """Returns the configured port. With udp, `ports` also has the port below it."""
         return self.ports[0]
 
 
@@ -185,6 +190,7 @@ class Clash(NamedTuple):
 def multicast_groups(file: Corosync) -> Iterator[Claim]:
     """Yields the multicast addresses that the udp transport sends to. A ring uses its port and the port
     below."""
+    # By default, the releases after 3.1.10 are built without the udp transport.
     if file.transport != "udp" or file.target.since("3.1.11"):
         return
     broadcast = next((link.broadcast for link in file.links if link.broadcast), None)
@@ -212,13 +218,16 @@ def derived_mcastaddr(name: str, link: int, family: int) -> address.Literal | No
     on the processor."""
     if not name.isascii():
         return None
+    # The cluster id is a 16-bit hash of the name, plus the link number.
     cluster_id = 0
     for character in name:
         cluster_id = (cluster_id << 1) + ord(character) & 0xFFFF
     cluster_id = cluster_id + link & 0xFFFF
     if family == 6:
+        # The address is ff15::ID.
         return address.Literal(6, 0xFF15 << 112 | cluster_id)
-    # % 255, not & 255: the daemon does the same.
+    # The address is 239.192.x.y, where x is the high byte of the id. For y, the daemon uses % 255, not &
+    # 255.
     return address.Literal(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
 
 
@@ -252,7 +261,10 @@ def find_clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> I
     for cluster, claim in claims:
         keys = [(claim.what, port) for port in claim.ports] if by_port else [claim.what]
         owners = [first_claims.setdefault(key, (cluster, claim)) for key in keys]
-        conflict = next(((owner, other) for owner, other in owners if owner is not cluster), None)
+        conflict = next(
+            ((owner, earlier_claim) for owner, earlier_claim in owners if owner is not cluster),
+            None,
+        )
         if conflict:
             yield Clash(claim, cluster, conflict[1], conflict[0])
 
@@ -276,8 +288,8 @@ _NOT_UNIQUE = (
     # benchmarks
     "198.18.0.0/15",
 )
-"""Networks that anyone may use. netaddr's own predicates cover other ranges, which also differ
-between its releases."""
+"""Networks that anyone may use. They are listed here because netaddr's own tests for private addresses
+cover other ranges, which also differ between its releases."""
 
 
 @cache
@@ -309,6 +321,8 @@ _MAY_DIFFER = frozenset(
 )
 """The keys in those sections that are not compared."""
 _CRYPTO_KEYS = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
+"""The keys that are compared by the cipher or hash that results from them, not by their text. The last one
+stands for the hash, the others for the cipher."""
 
 Key = tuple[str, str]
 """The path of an option, and the label of the node that it belongs to, if any. With an empty path, the key
@@ -332,11 +346,14 @@ class SettingDifference(NamedTuple):
     option: str
     """The path of the option in the map; empty if the node itself is missing in one of the files."""
     node: str
+    """The label of the node that the key belongs to; empty for a key outside the nodelist."""
     mine: EffectiveValue
     other: EffectiveValue
     """The most frequent value; the first one if several are equally frequent."""
     at: Span
+    """The place of `mine`."""
     other_at: Span
+    """The place of `other`."""
 
 
 def differences(cluster: Cluster) -> Iterator[SettingDifference]:
@@ -345,6 +362,7 @@ def differences(cluster: Cluster) -> Iterator[SettingDifference]:
         return
     labels, places = _NodeLabels(cluster), _PlaceFinder()
     values_by_file = [_shared_values(file, labels) for file in cluster.files]
+    # `key[0]` is the path of the option, and `key[1]` the label of the node.
     nodes_by_file = [{key[1] for key in values if key[1]} for values in values_by_file]
     for key in dict.fromkeys(key for values in values_by_file for key in values):
         settings = []
@@ -375,6 +393,7 @@ class _PlaceFinder:
 
     def __init__(self) -> None:
         self.known: dict[tuple[Corosync, str], Span] = {}
+        """The place of each section, by file and section name."""
 
     def __call__(self, key: Key, setting: EffectiveValue) -> Span:
         if setting.entry and key[0]:
@@ -393,7 +412,9 @@ class _NodeLabels:
 
     def __init__(self, cluster: Cluster) -> None:
         self.names: dict[Corosync, set[str]] = {}
+        """The node names in each file."""
         self.names_by_address: dict[str, str] = {}
+        """The first node name that any file has for each ring0_addr."""
         for file in cluster.files:
             self.names[file] = {node.name.text for node in file.nodes if node.name}
             for node in file.nodes:
@@ -453,8 +474,11 @@ def _comparable_value(entry: Entry) -> object:
 
 
 def _default_setting(file: Corosync, key: Key, sample: EffectiveValue) -> EffectiveValue | None:
-    """Returns the effective value of a key that the file does not have. Returns None if the file has the
-    key with an unreadable value, which is another finding."""
+    """Returns the effective value of a key that the file does not have. `sample` is the value of that key
+    in another file.
+
+    Returns None if the file has the key with an unreadable value. Other rules report that value, so it is
+    not compared."""
     path, _ = key
     if not path:
         return EffectiveValue(file, False, None)
@@ -479,6 +503,7 @@ def default_value(file: Corosync, path: str, entry: Entry) -> str:
     if path == "quorum.wait_for_all":
         return str(int(file.votes.two_node))
     if entry.option and entry.option.path == "totem.interface.mcastport":
+        # The path is totem.interface.N.mcastport. Since 3.0, link N uses the default port plus N.
         number = path.split(".")[2]
         no_offset = file.target.before("3.0") or not number.isdigit()
         return str(DEFAULT_PORT + (0 if no_offset else int(number[:4])))
@@ -494,13 +519,16 @@ def _has_no_bad_value(file: Corosync, entry: Entry) -> bool:
 def _may_be_equal(outlier: EffectiveValue, reference: EffectiveValue) -> bool:
     """Returns whether two different values may mean the same.
 
-    Only the node can tell which address a host name resolves to. And if two releases read the same word
-    differently, the files do not differ."""
+    That is so if one is a host name, as only the node can tell which address it resolves to. It is also so
+    if the text is equal, and the values differ only because the files are checked for different
+    releases."""
     if outlier.entry is None or reference.entry is None or not outlier.entry.option:
         return False
     if outlier.file.target != reference.file.target and outlier.entry.text == reference.entry.text:
         return True
     values = (outlier.value, reference.value)
     return outlier.entry.option.kind is Kind.ADDRESS and any(
-        isinstance(value, str) for value in values
+        # `_comparable_value` has parsed all literal addresses, so a remaining text is a host name.
+        isinstance(value, str)
+        for value in values
     )

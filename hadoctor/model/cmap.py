@@ -21,8 +21,8 @@ PATH_MAX = 255
 """Corosync rejects paths of this length or more."""
 _KEY_CHARACTERS = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:")
 
-# The sections that change how the keys inside them are read; all others inherit this from the
-# enclosing section.
+# The state sections: those that put corosync's parser into a state of its own, which changes how the keys
+# inside them are read. All other sections keep the state of the enclosing section.
 _STATE_SECTIONS = frozenset(
     (
         "totem totem.interface totem.interface.member quorum quorum.device nodelist nodelist.node"
@@ -41,6 +41,8 @@ _INTERFACE_KEYS_V3 = frozenset(
 
 
 class FaultKind(Enum):
+    """The reason why corosync cannot store a key or a section."""
+
     NOT_A_NUMBER = "not a number"
     OUT_OF_RANGE = "number out of range"
     BAD_DSCP = "not a DSCP value"
@@ -124,8 +126,8 @@ def load(document: Document, target: Target) -> Cmap:
 
 
 class _Frame:
-    """An open section during the walk. `state` is the innermost section that changes how keys are read, and
-    `todo` yields the children that are not read yet."""
+    """An open section during the walk. `node` is the section, `state` the path of the innermost state
+    section (see `_STATE_SECTIONS`), and `todo` yields the children that are not read yet."""
 
     def __init__(self, node: Section, path: str, state: str) -> None:
         self.node = node
@@ -143,18 +145,25 @@ class _Loader:
         self.lenient = target.before("3.0")
         """Whether this is corosync 2, which skips a key with an invalid name instead of failing."""
         self.nested = target.since("3.1.10")
-        """Whether a section inside a state section only extends the path of its keys."""
+        """Whether the parser tracks sections inside a state section (since 3.1.10). Such a section then
+        only extends the path of its keys. Older parsers take its end for the end of an `interface` or
+        `node`."""
         self.interface_keys = _INTERFACE_KEYS_V2 if self.lenient else _INTERFACE_KEYS_V3
         self.stored: list[Entry] = []
         self.faults: list[CmapFault] = []
         self.spoiled: set[str] = set()
         """The schema paths of the keys that could not be stored."""
         self.node_number = 0
+        """The position of the current node section in the nodelist, from 0."""
         self.has_ring0 = False
+        """Whether the current node section has a ring0_addr so far."""
         self.link = 0
         """The link number of the open interface section."""
         self.interface: dict[str, Entry] = {}
+        """The keys of the open interface section. They are stored at its end, when its link number is
+        known."""
         self.members: list[Entry] = []
+        """The `member` keys of the open interface section."""
         self.items: list[Entry] = []
         """The keys of the open logger_subsys or logging_daemon section."""
         self.names: dict[str, str] = {}
@@ -199,6 +208,7 @@ class _Loader:
             (state in ("uidgid", "totem.interface.member") and self.nested)
             or (state == "logging.logger_subsys" and not self.nested)
         ):
+            # Since 3.1.10, uidgid and member take no subsections. Before that, logger_subsys takes none.
             self.faults.append(CmapFault(FaultKind.SUBSECTION, node.name_span, path, section=node))
         return _Frame(node, path, state)
 
@@ -220,6 +230,7 @@ class _Loader:
         value = self.value(kind, pair, full_path, option, frame)
         if value is None:
             return
+        # The sections between the state section and the key, such as `a.b.`; usually empty.
         subpath = path[len(state) + 1 :] + "." if self.nested and path != state else ""
         entry = Entry(full_path, value, pair, frame.node, f"{section}.{key}".lstrip("."), option)
         match state:
@@ -266,6 +277,7 @@ class _Loader:
         if number is None:
             self.fault(FaultKind.NOT_A_NUMBER, pair, path, frame, option)
             return None
+        # `bounds` has the lowest and the highest number of the type.
         if kind is Kind.U64 and -bounds[1] <= number < 0:
             return number + bounds[1] + 1  # strtoull takes a minus sign and wraps around
         if not bounds[0] <= number <= bounds[1]:
@@ -287,6 +299,7 @@ class _Loader:
         self.spoiled.add(f"{frame.path}.{pair.key}")
 
     def store(self, entry: Entry, path: str) -> None:
+        """Stores an entry under `path`, or records a fault if corosync cannot store a key of that name."""
         path = path[: PATH_MAX - 1]
         if not is_storable(path):
             pair = entry.pair
@@ -321,6 +334,8 @@ class _Loader:
                     self.store(entry, f"totem.interface.{self.link}.{key}")
                 for number, entry in enumerate(reversed(self.members)):
                     self.store(entry, f"totem.interface.{self.link}.member.{number}")
+                # Up to 3.1.9, the end of a subsection also gets here, while the interface section is still
+                # open.
                 if (
                     not is_state_section
                 ):  # texts are discarded, numbers are kept until the section ends
@@ -373,8 +388,10 @@ class _Loader:
 
 
 _KEY_FAULTS = (FaultKind.FOREIGN_IN_UIDGID, FaultKind.FOREIGN_IN_MEMBER)
+"""The faults that are reported at the key of a line; `_Loader.fault` reports all others at the value."""
 
 
 def is_storable(path: str) -> bool:
-    """Returns whether corosync can store a key of this name."""
+    """Returns whether corosync can store a key of this name: it needs at least three characters, and only
+    allowed ones."""
     return 3 <= len(path) <= PATH_MAX and _KEY_CHARACTERS.issuperset(path)

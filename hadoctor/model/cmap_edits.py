@@ -33,9 +33,12 @@ def set_key(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
 # Writing a corosync.conf from the keys of a map: the reverse of `cmap.load`.
 
 _REPEATED_SECTIONS = ("node", "interface", "logger_subsys", "logging_daemon")
-"""In the map, a number or a name follows these sections."""
+"""The sections that can occur several times. In a path of the map, their name is followed by a label for
+the instance: a number or a name, as in `nodelist.node.0.name`."""
 _KEY = re.compile(r"[\w/-]+(?:\.[\w/-]+){0,5}", re.ASCII)
+"""Matches a path of at most six components that can be written as sections and a key."""
 KeyRow = tuple[list[str], str]
+"""A key as the components of its path, and its value."""
 
 
 def format_conf(keys: Mapping[str, str], target: Target) -> bytes:
@@ -51,6 +54,8 @@ def format_conf(keys: Mapping[str, str], target: Target) -> bytes:
 
 
 def _format_lines(rows: list[KeyRow], link_key: str) -> Iterator[str]:
+    """Yields the lines for these keys: first the keys of this level, then the sections. `link_key` is the
+    name of the key for the link number."""
     yield from (f"{path[0]}: {value}" for path, value in rows if len(path) == 1)
     for name, section_rows in _group_by_section(rows):
         for label, instance_rows in (

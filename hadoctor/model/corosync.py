@@ -60,7 +60,7 @@ class CorosyncFile:
 
     def absent(self, schema_path: str) -> bool:
         """Returns whether the key is certainly missing: the file does not even have it with an invalid
-        value."""
+        value, or on a malformed line."""
         if schema_path in self.cmap.entries or schema_path in self.cmap.spoiled:
             return False
         return schema_path.rpartition(".")[2] not in self._junk_words
@@ -84,9 +84,9 @@ class CorosyncFile:
     @cached_property
     def _sections(self) -> dict[str, list[Section]]:
         by_path: dict[str, list[Section]] = {}
-        for place in outline(self.document):
-            if isinstance(place.node, Section):
-                by_path.setdefault(place.own_path, []).append(place.node)
+        for position in outline(self.document):
+            if isinstance(position.node, Section):
+                by_path.setdefault(position.own_path, []).append(position.node)
         return by_path
 
     def sections(self, path: str) -> Sequence[Section]:
@@ -107,6 +107,7 @@ class Corosync(CorosyncFile):
     ABSENT = (
         "the braces do not match (COR001, COR013): it is uncertain which section a line belongs to"
     )
+    """The reason that is shown for skipped rules if a file has no such view; `hadoctor.facts` reads it."""
 
     @cached_property
     def transport(self) -> str:
@@ -127,7 +128,8 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def local(self) -> NodelistNode | None:
-        """Returns the node that the file is checked for: the first node that an address can identify.
+        """Returns the node that is assumed to be the local one: the first node that a host can recognize as
+        itself by a literal IP address.
 
         Returns None without a nodelist, or if the nodes have host names, which only the host can
         resolve."""
@@ -184,8 +186,8 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def links(self) -> tuple[Link, ...]:
-        read_nodes = self.nodes if self.reads_nodelist else ()
-        return read_links(self.cmap, read_nodes, self.candidates, self.transport, self.target)
+        effective_nodes = self.nodes if self.reads_nodelist else ()
+        return read_links(self.cmap, effective_nodes, self.candidates, self.transport, self.target)
 
     @cached_property
     def members(self) -> tuple[LinkMember, ...]:
@@ -212,8 +214,9 @@ class Corosync(CorosyncFile):
             return sum(self.usable(member.entry.text) is not False for member in link.members)
         doubled = 0
         if self.target.since("3.1") and self.transport in ("udp", "udpu"):
-            # 3.1 writes the generated node id back while it walks the nodelist. A node with nothing
-            # but an address is then counted twice, as the walk meets it again after the new key.
+            # A node with only an address has no nodeid, so corosync generates one. 3.1 writes it into the
+            # map while it iterates over the nodelist. It then meets that node again at the new key, and
+            # counts it twice.
             doubled = sum(len(member.node.keys) == 1 for member in link.members)
         return len(link.members) + doubled
 
@@ -291,10 +294,14 @@ _UINT32_MASK = 0xFFFFFFFF
 
 
 class Timers(NamedTuple):
+    """The effective values of the totem options with these names."""
+
     token: int
     token_warning: int
+    """A percentage of the token timeout, not a time."""
     token_retransmit: int
     retransmits: int
+    """The value of token_retransmits_before_loss_const: a count, not a time."""
     hold: int
     join: int
     consensus: int
@@ -310,6 +317,7 @@ def effective_timers(cmap: Cmap, target: Target, members: int) -> Timers:
     def value(key: str, default: int) -> int:
         return cmap.number(f"totem.{key}") or default
 
+    # The numbers and formulas below are corosync's defaults. For most timers, 0 also means the default.
     token = value("token", 3000 if target.since("3.1") else 1000)
     if members > 2:
         coefficient = cmap.number("totem.token_coefficient")

@@ -10,7 +10,7 @@ from hadoctor.command import Command, sh
 # What differs between Linux distributions: paths, units, packages and tools.
 #
 # Probes and the install script try the entries of all distributions and take what the host has, so
-# they also work on derivatives. Advice uses the row of the host: `distribution()`.
+# they also work on derivatives. Advice uses only the one of the host: `find_distribution`.
 #
 # The comment above an entry is its source. Spec files and units are those of OpenELA (Enterprise
 # Linux 8 and 9) and of openSUSE Factory.
@@ -24,11 +24,12 @@ class BootFile(NamedTuple):
     tool: str
     """The format of the rules: nft, iptables or ip6tables."""
     unit: str
-    """Without `.service`."""
+    """The systemd unit that loads the file, without `.service`."""
     path: str
     package: str
+    """The package that provides the unit."""
     plugin: str = ""
-    """The script that names the file, if the unit does not."""
+    """The plugin script of the unit that has the path of the file; empty if the unit itself has it."""
 
 
 class Chrony(NamedTuple):
@@ -45,8 +46,11 @@ class Updater(NamedTuple):
 
     program: str
     timers: tuple[str, ...] = ()
+    """The systemd timers that start the program."""
     cron_jobs: tuple[str, ...] = ()
+    """The paths of the cron jobs that start the program."""
     conf: str = ""
+    """The path of its configuration file, if hadoctor reads one."""
 
 
 class Distribution(NamedTuple):
@@ -62,6 +66,7 @@ class Distribution(NamedTuple):
     logs: str
     """The folder for corosync's log."""
     install: Command
+    """The command that installs packages, without their names."""
     create_account: Command
     """The command that creates the user hacluster and the group haclient."""
     chrony: Chrony
@@ -220,7 +225,9 @@ class Platform(NamedTuple):
     """A cloud platform, with the values that its guides prescribe."""
 
     name: str
+    """The key in `PLATFORMS`."""
     title: str
+    """The name in messages."""
     fence_agents: tuple[str, ...]
     token: int
     """The token timeout in milliseconds."""

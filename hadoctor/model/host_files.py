@@ -17,8 +17,10 @@ _HEX_ESCAPE = re.compile(r"\\x([0-9a-fA-F]{2})")
 _DEVICE_TAG = re.compile(
     r"(?i)(?:-(?=[UL] ))?(UUID|LABEL|PARTUUID|PARTLABEL|U|L)[= ][\"']?([^\"']+)[\"']?"
 )
+"""Matches a device that is given by a tag: `UUID=…` as in fstab, or `-U …` and `-L …` as for mount(8)."""
 _DISK_SYMLINK = re.compile(r"/dev/disk/by-(uuid|label|partuuid|partlabel)/(.+)")
 _LVM_MAPPER_PATH = re.compile(r"/dev/mapper/((?:[^-]|--)+)-((?:[^-]|--)+)")
+"""Matches /dev/mapper/GROUP-VOLUME. Hyphens within the two names are doubled."""
 
 
 class BootMount(NamedTuple):
@@ -47,6 +49,7 @@ def read_fstab(text: str) -> Iterator[BootMount]:
     """Yields the lines of an fstab that are mounted at boot. If a line has both `auto` and `noauto`,
     systemd uses the last."""
     for number, line in enumerate(text.split("\n"), 1):
+        # The fields are the device, the directory, the type and the options.
         words = line.split()
         if len(words) < 3 or words[0].startswith("#") or words[2] == "swap":
             continue
@@ -70,6 +73,7 @@ def add_noauto(text: str, line: int) -> str:
     """Returns the fstab with `noauto` added to a line. It comes after all other options, so that it applies
     for both mount(8) and systemd."""
     lines = text.split("\n")
+    # Group 1 has the first three fields. Group 2 has the options with the blanks before them, if any.
     fields = re.match(r"(\s*\S+\s+\S+\s+\S+)((\s+)(\S+))?", lines[line - 1])
     if fields is None:
         return text
@@ -79,13 +83,13 @@ def add_noauto(text: str, line: int) -> str:
     return "\n".join(lines)
 
 
-def is_same_directory(path: str, other: str) -> bool:
-    return bool(path) and (path.rstrip("/") or "/") == (other.rstrip("/") or "/")
+def is_same_directory(path: str, other_path: str) -> bool:
+    return bool(path) and (path.rstrip("/") or "/") == (other_path.rstrip("/") or "/")
 
 
-def is_same_device(device: str, other: str) -> bool:
+def is_same_device(device: str, other_device: str) -> bool:
     """Returns whether two names refer to the same device. False if only the host can tell."""
-    return bool(device) and _normalize_device(device) == _normalize_device(other)
+    return bool(device) and _normalize_device(device) == _normalize_device(other_device)
 
 
 def _normalize_device(text: str) -> tuple[str, str]:
@@ -123,6 +127,7 @@ def host_name_forms(text: str, entry: HostsPair) -> tuple[str, ...]:
     forms: dict[str, None] = {}
     for line in text.split("\n"):
         words = [word[0] for word in _hosts_words(line)]
+        # `entry` is (address, name), and a line is an address followed by its names.
         if words and words[0] == entry[0] and entry[1].lower() in map(str.lower, words[1:]):
             forms |= {
                 word: None for word in words[1:] if _is_form_of(word.lower(), entry[1].lower())
@@ -137,7 +142,7 @@ def _is_form_of(word: str, name: str) -> bool:
 
 def remove_host_names(text: str, entries: Iterable[HostsPair], tag: str) -> str:
     """Returns the hosts file without these names on the lines of their addresses. A line that loses all its
-    names becomes a comment with the tag."""
+    names is commented out, with the marker text `tag` at its beginning."""
     unwanted = {(address, name.lower()) for address, name in entries}
     return "\n".join(_remove_names_from_line(line, unwanted, tag) for line in text.split("\n"))
 
@@ -164,8 +169,8 @@ def _remove_names_from_line(line: str, unwanted: set[HostsPair], tag: str) -> st
 
 
 def add_hosts_lines(text: str, lines: Iterable[HostsPair], tag: str) -> str:
-    """Returns the hosts file with lines added at the end. Each has the tag, and the same line end as the
-    rest of the file."""
+    """Returns the hosts file with lines added at the end. Each has the marker text `tag` as a comment, and
+    the same line end as the rest of the file."""
     newline = "\r\n" if "\r\n" in text else "\n"
     added = "".join(f"{address}\t{name}\t# {tag}{newline}" for address, name in lines)
     if not added:
@@ -241,12 +246,14 @@ def read_binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ..
 def _haproxy_binds(path: str, text: str) -> Iterator[Bind]:
     for line in text.splitlines():
         words = line.partition("#")[0].split()
+        # With `transparent`, haproxy can bind an address that the host does not have.
         if len(words) < 2 or words[0] != "bind" or "transparent" in words[2:]:
             continue
-        for target in words[1].strip("\"'").split(","):
-            family, at_sign, address = target.rpartition("@")
+        for listener in words[1].strip("\"'").split(","):
+            # A prefix such as `ipv6@` or `unix@` selects the family.
+            family, at_sign, address = listener.rpartition("@")
             if not at_sign or family in ("ipv4", "ipv6"):
-                yield from _parse_bind(path, f"bind {target}", address, "")
+                yield from _parse_bind(path, f"bind {listener}", address, "")
 
 
 def _nginx_binds(path: str, text: str) -> Iterator[Bind]:
@@ -264,6 +271,7 @@ def _nginx_binds(path: str, text: str) -> Iterator[Bind]:
 def _apache_binds(path: str, text: str) -> Iterator[Bind]:
     for line in text.splitlines():
         match = _APACHE_LISTEN.match(line)
+        # A port without an address means all addresses.
         if match and not match[1].isdecimal():
             yield from _parse_bind(path, f"Listen {match[1]}", match[1].strip("\"'"), "")
 
@@ -274,6 +282,7 @@ def _parse_bind(path: str, line: str, text: str, default_port: str) -> Iterator[
     host, colon, port_text = text.rpartition(":")
     if not colon or (text.startswith("[") and port_text.endswith("]")):
         host, port_text = text, default_port
+    # The port may be a range, such as 8000-8010.
     if not port_text or not port_text.partition("-")[0].isdecimal():
         return
     host = host.removeprefix("[").removesuffix("]")

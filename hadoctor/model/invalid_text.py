@@ -20,10 +20,11 @@ from hadoctor.syntax.tree import Pair, Section
 # Text that gets into a value by mistake: comments, braces, quotes, variables of templates, and characters
 # that only look like ASCII.
 #
-# Texts are Latin-1 here, as in the tree: one character is one byte.
+# Texts are decoded as Latin-1 here, as in the syntax tree: one character is one byte.
 
 _COMMENT = re.compile(r"(?:[ \t]+|^)#|[ \t]+//|^//(?=[ \t])")
 _TEMPLATE = re.compile(r"\{\{[^{}\n]*\}\}|\{%[^}\n]*%\}|\{#.*?#\}|\$\{[^}\n]*\}|<%.*?%>")
+"""Matches the tags of Jinja, the variables of a shell, and the tags of ERB."""
 _UNUSUAL_CHARACTER = re.compile(r"[^\t\n\r -~]|\r(?!\n)")
 
 
@@ -98,8 +99,10 @@ def look_alikes() -> dict[str, tuple[str, str]]:
         ("", "a control character", map(chr, (*range(9), 11, 12, *range(14, 32), 127))),
     ):
         table.update(dict.fromkeys(variants, (intended, description)))
+    # Unicode has these ligatures from U+FB00 on.
     for code, letters in enumerate(("ff", "fi", "fl", "ffi", "ffl", "st", "st"), 0xFB00):
         table[chr(code)] = (letters, "a ligature")
+    # The full-width forms are in the order of ASCII, at a distance of 0xFEE0.
     for code in range(0xFF01, 0xFF5F):
         table[chr(code)] = (chr(code - 0xFEE0), "a full-width character")
     return table
@@ -130,7 +133,8 @@ def is_valid_without_look_alikes(name: str) -> bool:
 
 
 def is_junk(text: str) -> bool:
-    """Returns whether the line would be invalid even with ASCII characters instead of look-alikes."""
+    """Returns whether the line would be invalid even with ASCII characters instead of look-alikes: it is
+    not blank or a comment, and has no brace or colon."""
     stripped = replace_look_alikes(text).strip()
     return (
         bool(stripped)
@@ -165,6 +169,7 @@ class BadName(NamedTuple):
     part: str
     at: Span
     text: str
+    """The invalid part as written."""
     path: str
     """The path of the section."""
 
@@ -175,16 +180,18 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
     faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.BAD_NAME]
     if not faults:
         return
+    # The parent and the path of each section, by its `id()`.
     parents: dict[int, tuple[Section, str]] = {}
-    for place in outline(corosync.document):
-        if isinstance(place.node, Section):
-            parents[id(place.node)] = (place.around, place.own_path)
+    for position in outline(corosync.document):
+        if isinstance(position.node, Section):
+            parents[id(position.node)] = (position.around, position.own_path)
     seen: set[int] = set()
     for fault in faults:
         if fault.pair is None or fault.section is None:
             continue
         path = parents[id(fault.section)][1] if id(fault.section) in parents else ""
         part, at = _invalid_part(fault.pair, fault.section, parents)
+        # The name of a section or subsystem is in the paths of several keys, but is reported once.
         if part in ("key", "short") or at.start not in seen:
             seen.add(at.start)
             text = at.source.text[at.start : at.end]
@@ -192,9 +199,11 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
 
 
 def option_of_dotted_key(schema: Schema, path: str) -> Option | None:
-    """Returns the option that is meant by a whole path written as a key.
+    """Returns the option that is meant by a key with dots, such as `totem.token: 3000` outside any section.
 
-    Such a key is stored as text. So it works if corosync expects a text, but not if it expects a number."""
+    Corosync stores such a key under the right path, but always as text. So it works if corosync expects a
+    text, but not if it expects a number."""
+    # Link numbers and node positions are not part of a schema path.
     section, _, key = re.sub(r"\.\d+(?=\.)", "", path).rpartition(".")
     if section.startswith("logging.logger_subsys."):
         section = "logging.logger_subsys"
@@ -264,7 +273,8 @@ class InvalidWord(NamedTuple):
 
     @property
     def switch(self) -> bool:
-        """Returns whether the option takes words such as yes, no, on and off."""
+        """Returns whether the option is an on/off switch outside the `system` section. A few switches have
+        a third word, such as `debug: trace`."""
         return _SWITCH_WORDS.issuperset(self.option.words) and not self.option.path.startswith(
             "system."
         )
@@ -286,8 +296,8 @@ def invalid_words(corosync: Corosync) -> Iterator[InvalidWord]:
 
 
 def _is_checked_by_parser(option: Option) -> bool:
-    # This includes the compression model since the release that rejects unknown ones.
     """Returns whether corosync's parser checks the word of this option."""
+    # The parser checks the compression model only in the releases whose row has `refused_at="load"`.
     return option.path in CHECKED_BY_PARSER or (
         option.path == "totem.knet_compression_model" and option.refused_at == "load"
     )
@@ -301,7 +311,8 @@ def _option_path(corosync: Corosync, path: str) -> str:
     match = _SUBSYSTEM.match(path)
     if match is None:
         return path
-    # Only subsystems with a section of their own are checked.
+    # Corosync finds the subsystems by their `subsys` keys. A path that comes from a key with dots has no
+    # such key next to it, and is not checked.
     has_section = f"{match[0]}subsys" in corosync.cmap.entries
     return match[1] + path[match.end() :] if has_section else ""
 
@@ -348,7 +359,8 @@ def rejected_values(corosync: Corosync) -> dict[int, Blocks]:
             if member.address is None:
                 effects[member.entry.pair.start] = Blocks.LOAD
     for entry in logfiles(corosync):
-        # A quote or an unusual character before the slash: no system has such a directory.
+        # The path is meant to be absolute, but has a quote or an unusual character before the slash. That
+        # makes it a relative path into a directory that does not exist, so corosync cannot open the file.
         if not entry.text.startswith("/") and clean_value(entry.text).startswith("/"):
             effects[entry.pair.start] = Blocks.LOAD
     provider = corosync.entry("quorum.provider")

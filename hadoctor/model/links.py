@@ -18,7 +18,7 @@ from hadoctor.target import Target
 _NODE_KEY_PATH = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
 _RING_ADDR_KEY = re.compile(r"ring(-?\d+)_addr")
 LINKS_MAX = 8
-"""Links are numbered 0..7 (2.x: 0..1)."""
+"""The number of links that corosync supports: they are numbered 0 to 7. 2.x has only 0 and 1."""
 
 
 class NodelistNode:
@@ -26,6 +26,7 @@ class NodelistNode:
 
     def __init__(self, position: int, keys: Mapping[str, Entry]) -> None:
         self.position = position
+        """The position of the section in the nodelist, from 0."""
         self.keys = keys
 
     def __repr__(self) -> str:
@@ -65,6 +66,7 @@ class NodelistNode:
         for key in sorted(self.keys):
             ring = _RING_ADDR_KEY.fullmatch(key)
             if ring and isinstance(self.keys[key].value, str):
+                # An overlong number is cut. A negative one is filed under a link number that is too high.
                 number = int(ring[1][:12])
                 by_link[number if number >= 0 else LINKS_MAX + 1] = self.keys[key]
         return by_link
@@ -183,11 +185,13 @@ def read_links(
     sections = interface_keys(cmap)
     is_v2 = target.before("3.0")
     local_addresses = dict(candidates[0].addresses) if len(candidates) == 1 else {}
+    # The links on which the local node has an address, whichever of the candidates it is.
     local_links = (
         set.intersection(*(set(candidate.addresses) for candidate in candidates))
         if candidates
         else set()
     )
+    # The links for which corosync has a local address to bind.
     bound_links = set(local_links)
     if is_v2 or transport == "udp":
         # Only links with a bindnetaddr count: given in the file, or taken from the local node.
@@ -241,8 +245,11 @@ def _link_port(
     broadcast: bool,
     target: Target,
 ) -> int:
-    """Returns the effective UDP port of a link; 0 if there is none. `broadcast` says whether this or a
-    lower link uses broadcast."""
+    """Returns the effective UDP port of a link; 0 if there is none.
+
+    `has_local` says whether the local node has an address on the link, and `has_section` whether the link
+    has an interface section. `broadcast` says whether this or a lower link uses broadcast; the default
+    ports of the links are then two apart."""
     is_v2 = target.before("3.0")
     if is_v2:
         return _number_or_default(
@@ -258,6 +265,7 @@ def _link_port(
 
 
 def _link_priority(keys: dict[str, Entry], has_local: bool, target: Target) -> int:
-    """Returns the effective knet_link_priority of a link."""
+    """Returns the effective knet_link_priority of a link. Since 3.1, 0 means the default if the local node
+    has an address on the link (`has_local`)."""
     number = _number_or_default(keys, "knet_link_priority", 1)
     return 1 if number == 0 and has_local and target.since("3.1") else number

@@ -63,6 +63,7 @@ class Option(NamedTuple):
     """`low` and `high` are the range that corosync accepts, if it is narrower than the range of the
     type."""
     unit: str = ""
+    """The unit of a number, such as `ms`."""
     since: str = ""
     until: str = ""
     transports: str = ""
@@ -76,6 +77,7 @@ class Option(NamedTuple):
 
     @property
     def section(self) -> str:
+        """Returns the schema path of the section that contains the option."""
         return self.path.rpartition(".")[0]
 
     def works_with(self, transport: str) -> bool:
@@ -87,6 +89,7 @@ class Option(NamedTuple):
         return self.path.rpartition(".")[2]
 
     def known_to(self, target: Target) -> bool:
+        """Returns whether this row applies to the target release."""
         return (not self.since or target.since(self.since)) and (
             not self.until or target.before(self.until)
         )
@@ -117,6 +120,8 @@ DSCP_NAMES = {
         for precedence in range(1, 4)
     },
 }
+"""The symbolic DSCP values: expedited forwarding, the class selectors and assured forwarding. The class is
+in the upper three of the six bits."""
 
 
 def parse_dscp(text: str) -> int | None:
@@ -141,5 +146,6 @@ def parse_dscp(text: str) -> int | None:
     except ValueError:
         return None
     number = -number if sign == "-" else number
+    # Python's int() also accepts underscores, and blanks around the digits; C does not.
     is_c_syntax = "_" not in body and not body[:1].isspace() and body == body.strip()
     return number if is_c_syntax and 0 <= number <= 63 else None

@@ -57,23 +57,24 @@ def _walk(root: Section) -> Iterator[TreePosition]:
         if index == len(parent.children):
             continue
         stack.append((path, parent, index + 1))
-        place = TreePosition(parent.children[index], path, parent, index)
-        yield place
-        # No key fits below such a long path; corosync's parser stops there, too.
-        if isinstance(place.node, Section) and len(path) < 255:
-            stack.append((place.own_path, place.node, 0))
+        position = TreePosition(parent.children[index], path, parent, index)
+        yield position
+        # Corosync's parser rejects paths of 255 characters (`cmap.PATH_MAX`), so deeper sections are
+        # skipped.
+        if isinstance(position.node, Section) and len(path) < 255:
+            stack.append((position.own_path, position.node, 0))
 
 
 def pairs(document: Document) -> Iterator[tuple[TreePosition, Pair]]:
-    for place in outline(document):
-        if isinstance(place.node, Pair):
-            yield place, place.node
+    for position in outline(document):
+        if isinstance(position.node, Pair):
+            yield position, position.node
 
 
 def junk_lines(document: Document) -> Iterator[tuple[TreePosition, Junk]]:
-    for place in outline(document):
-        if isinstance(place.node, Junk):
-            yield place, place.node
+    for position in outline(document):
+        if isinstance(position.node, Junk):
+            yield position, position.node
 
 
 def is_known_section(schema: Schema, path: str) -> bool:
@@ -89,6 +90,7 @@ def broken_head_lines(document: Document) -> frozenset[int]:
 
 
 NOTES_MAX = 8
+"""The maximum number of notes for the further places of one fault."""
 
 
 def repetition_notes(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
@@ -110,6 +112,7 @@ class LineFault(NamedTuple):
     at: Span
     edit: Edit | tuple[Edit, ...] | None = None
     title: str = ""
+    # The other fields are passed on to the `Fix` and the `Finding`.
     applicability: Applicability = Applicability.SAFE
     blocks: Blocks | None = None
     severity: Severity | None = None
@@ -129,24 +132,27 @@ def merge_faults(faults: Iterable[LineFault]) -> Iterator[Finding]:
     for fault in faults:
         by_kind.setdefault(fault.kind, []).append(fault)
     for group in by_kind.values():
-        first = group[0]
+        first_fault = group[0]
         edits = tuple(edit for fault in group for edit in fault.edits)
         title = next((fault.title for fault in group if fault.edits), "")
+        # If the edits are not all of the same applicability, the combined fix counts as unsafe.
         other_applicabilities = [
             fault.applicability
             for fault in group
-            if fault.edits and fault.applicability is not first.applicability
+            if fault.edits and fault.applicability is not first_fault.applicability
         ]
         yield Finding(
-            first.message,
-            at=first.at,
+            first_fault.message,
+            at=first_fault.at,
             notes=repetition_notes([fault.at for fault in group], "here too"),
-            why=first.why,
+            why=first_fault.why,
             blocks=next((fault.blocks for fault in group if fault.blocks), None),
-            severity=first.severity,
-            about=first.about,
+            severity=first_fault.severity,
+            about=first_fault.about,
             fix=Fix(
-                title, edits, Applicability.UNSAFE if other_applicabilities else first.applicability
+                title,
+                edits,
+                Applicability.UNSAFE if other_applicabilities else first_fault.applicability,
             )
             if edits
             else None,

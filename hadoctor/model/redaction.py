@@ -36,7 +36,8 @@ def reveals_secret(fix: Fix) -> bool:
     for edit in fix.edits:
         text = shown(edit.text.encode("latin-1"))
         at = edit.span
-        # A fix that replaces the whole text may contain secrets that were not recognizable before.
+        # `NearbySecrets` knows only the secrets that were recognized in the old text. A fix that replaces
+        # the whole text may make others recognizable, so its new text is searched too.
         if at == at.source.whole and secrets(text.encode()):
             return True
         if NearbySecrets((at,)).copied(text) != text:
@@ -55,14 +56,18 @@ class NearbySecrets:
                 hidden += [source.data[first:last] for first, last in ranges]
                 public.append(source.masked(start, end))
         self.secrets = shown(b"\n".join(dict.fromkeys(hidden))).lower()
+        """The secrets near the places, in lower case, one on each line."""
         self._parts = set(re.findall(r"\w+", self.secrets))
+        """The words within these secrets."""
         self._public = set(re.findall(r"\w+", shown(b"\n".join(public)).lower()))
+        """The words that occur near the places outside any secret."""
 
     def sentence(self, text: str) -> str:
         """Returns a message with stars instead of the secrets in it.
 
-        Lower-case words and numbers outside quotes are hadoctor's own wording, and stay. Stars there would
-        reveal a password that happens to be such a word."""
+        Lower-case words and numbers outside quotes are hadoctor's own wording, and stay. If a password
+        happens to be such a word, a reader could guess the hidden word from the rest of the sentence, and
+        so learn the password."""
         if not self.secrets:
             return text
         first_quote, last_quote = text.find("'"), text.rfind("'")
@@ -84,7 +89,9 @@ class NearbySecrets:
         word = match[0].lower()
         if word in self._public:
             return match[0]
-        # A rule may have shortened the secret, or the secret may follow its name without a separator.
+        # A rule may have shortened the secret, so any piece of it with four or more characters counts. The
+        # secret may also follow its option without a separator, as in `-pSECRET`, so the endings of the
+        # word with five or more characters are tried too.
         is_secret = (
             word in self._parts
             or (len(word) > 3 and word in self.secrets)

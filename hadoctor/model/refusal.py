@@ -89,12 +89,15 @@ class ConfigRefusal(NamedTuple):
         written, known = (name.lower().replace("_", "-") for name in (self.at.text, self.near))
         if written != known and written.translate(_NO_DIGITS) == known.translate(_NO_DIGITS):
             return True
+        # A misspelling has one letter more or less than the known name, or the same letters in another
+        # order.
         short, long = sorted((written, known), key=len)
         one_letter_apart = any(long[:n] + long[n + 1 :] == short for n in range(len(long)))
         return not one_letter_apart and sorted(written) != sorted(known)
 
     @property
     def refused(self) -> bool:
+        """Returns whether the configuration is rejected, rather than stored without this part."""
         return self.stage is not Stage.LOSS
 
     @property

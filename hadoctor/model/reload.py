@@ -26,6 +26,7 @@ AUTHKEY_OPTIONS = ("totem.keyfile", "totem.key")
 _MUST_MATCH = ("totem.transport", "totem.rrp_mode", "quorum.provider")
 """Options that must be the same on all running nodes."""
 _LINK_KEY = re.compile(r"totem\.interface\.(\d{1,3})\..+|nodelist\.node\.ring(\d{1,3})_addr")
+"""Matches the keys of a link. Group 1 or 2 is the link number."""
 _NODE_IDENTITIES: tuple[Callable[[NodelistNode], object], ...] = (
     lambda node: (node.nodeid, node.label),
     lambda node: node.label,
@@ -60,6 +61,7 @@ class CorosyncChange(NamedTuple):
     """The place in the new file; for a removal, the place in the old file."""
     needs: Needs
     why: str = ""
+    """The reason for `needs`, if there is a special one."""
     fails_reload: bool = False
     """Whether corosync rejects the whole reload because of this change."""
 
@@ -151,14 +153,17 @@ class _Comparison:
                 [_comparable_value(node.addresses.get(number)) for node in nodes],
             )
 
-        old, new = list(self.pairs), list(self.pairs.values())
+        old_nodes, new_nodes = list(self.pairs), list(self.pairs.values())
         return {
-            link
-            for link in self.links
-            if endpoints(self.old, link, old) == endpoints(self.new, link, new)
+            number
+            for number in self.links
+            if endpoints(self.old, number, old_nodes) == endpoints(self.new, number, new_nodes)
         }
 
     def edits(self) -> Iterator[CorosyncChange]:
+        """Yields the changes: of the keys outside the nodes, then of the nodes that stay, then the removed
+        and the added nodes."""
+
         def outside_nodes(file: Corosync) -> dict[str, Entry]:
             return {
                 path: entry
@@ -197,9 +202,11 @@ class _Comparison:
             key = f"{NODE_PATH}.{name}" if node else name
             needs, why = self._needs(key, entry, old, new)
             # Since 3.1, corosync compares the new links with the running ones before it applies anything.
+            # It rejects the whole reload if an existing link gets another knet_transport, or if a node ID
+            # that it already knows gets another address on such a link.
             changes_link = entry.schema_path == "totem.interface.knet_transport" and self.knet
             if node and node.nodeid and old and new and _link_number(key) in self.links:
-                changes_link = node.nodeid in {node.nodeid for node in self.old.nodes}
+                changes_link = node.nodeid in {old_node.nodeid for old_node in self.old.nodes}
             fails = changes_link and needs > Needs.RELOAD and self.old.target.since("3.1")
             yield CorosyncChange(
                 key, node.label if node else "", old, new, entry.span, needs, why, fails
@@ -248,7 +255,8 @@ class _Comparison:
 
     def _is_default(self, key: str, entry: Entry, old: Entry | None, new: Entry | None) -> bool:
         """Returns whether a key is added or removed with the value that it has anyway."""
-        # A section for one subsystem or daemon inherits its defaults.
+        # A section for one subsystem or daemon inherits its values from the logging section. So even the
+        # option's default may be a change there.
         if (old and new) or key.startswith(("logging.logger_subsys.", "logging.logging_daemon.")):
             return False
         return {default_value(file, key, entry) for file in (self.old, self.new)} == {

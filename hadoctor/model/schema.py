@@ -26,6 +26,7 @@ class Schema:
             self._keys.setdefault(option.section, []).append(option.key)
             self._sections_by_key.setdefault(option.key, []).append(option.section)
         self.sections = set(self._keys)
+        """The paths of all sections that contain an option, directly or in a subsection."""
         for section in tuple(self.sections):
             while section := section.rpartition(".")[0]:
                 self.sections.add(section)
@@ -55,7 +56,8 @@ class Schema:
 
     def kind_of(self, section: str, key: str, state: str) -> Kind:
         """Returns the type with which corosync stores the key. Usually it depends on the whole path, but in
-        `resources` only on the key. `state` is the innermost section that changes how keys are read."""
+        `resources` only on the key. `state` is the innermost section that changes how keys are read (see
+        `_STATE_SECTIONS` in `cmap`)."""
         if state == "resources" and key == "watchdog_timeout":
             return Kind.U32
         if key == "poll_period" and state in self._polled_sections:
@@ -100,6 +102,7 @@ def describe_supporting_releases(path: str, target: Target) -> str:
     later = [row.since for row in rows if row.since and target.before(row.since)]
     if later:
         first = min(later, key=lambda text: tuple(map(int, text.split("."))))
+        # In the table of options, 3.1.11 stands for the next release, whose number is not known yet.
         return (
             "requires the release after 3.1.10"
             if first == "3.1.11"
@@ -117,6 +120,7 @@ def suggest_key(schema: Schema, section: str, key: str) -> str | None:
     known: list[str] = []
     for name in schema.keys(section):
         if name == "ringX_addr":
+            # Corosync has the links 0 to 7.
             known += [f"ring{number}_addr" for number in range(8)]
         elif not name.endswith("_NAME"):
             known.append(name)

@@ -26,7 +26,7 @@ from hadoctor.util.secrets import is_secret_name, secrets
 
 # A configuration as named objects with parts, so that two can be compared and mixed.
 #
-# The shells generate different ids for everything inside an object, so only names and content count.
+# crmsh and pcs generate different ids for everything inside an object, so only names and content count.
 
 NVSET_TAGS = frozenset((*NVSETS, "cluster_property_set"))
 SETTINGS_SECTIONS = ("crm_config", "rsc_defaults", "op_defaults")
@@ -87,7 +87,8 @@ def referenced_ids(element: Element) -> set[str]:
 def comparable_content(element: Element) -> Hashable:
     """Returns a value for comparing elements, which leaves out generated ids."""
     return tuple(
-        (node.tag, _comparable_attributes(node), len(node.children)) for node in element.walk()
+        (descendant.tag, _comparable_attributes(descendant), len(descendant.children))
+        for descendant in element.walk()
     )
 
 
@@ -102,7 +103,7 @@ def _comparable_attributes(element: Element) -> frozenset[tuple[str, str]]:
 
 
 def _part_tag(child: Element) -> str:
-    """Returns the `Part.tag` of the part that a child element belongs to."""
+    """Returns the `ObjectPart.tag` of the part that a child element belongs to."""
     if child.tag in RESOURCES:
         return MEMBERS
     return child.tag if child.tag in NVSET_TAGS or child.tag == OPERATIONS else HEAD
@@ -119,7 +120,10 @@ def nvpairs_by_name(element: Element, tag: str) -> dict[str, Element] | None:
     sets = part_children(element, tag)
     nvpairs = [pair for nvset in sets for pair in nvset.children]
     by_name = {pair.get("name") or "": pair for pair in nvpairs}
-    is_plain = all(node.tag != "rule" and not node.get("id-ref") for node in (*sets, *nvpairs))
+    is_plain = all(
+        set_or_pair.tag != "rule" and not set_or_pair.get("id-ref")
+        for set_or_pair in (*sets, *nvpairs)
+    )
     return by_name if is_plain and len(by_name) == len(nvpairs) else None
 
 
@@ -155,8 +159,8 @@ def differing_parts(key: Key, old: Element, new: Element) -> Iterator[ObjectPart
 
 
 def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: Element) -> Element:
-    """Returns the old configuration with these parts taken from the new one. `like` is the model for the
-    root element."""
+    """Returns the old configuration with these parts taken from the new one. The root element is a copy of
+    `like`, without its children."""
     chosen = {key: _shallow_copy(element) for key, element in old.items()}
     for key, tag, name in parts:
         if tag:
@@ -170,6 +174,7 @@ def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: E
     configuration = copy_without_children(like)
     sections = {tag: Element(tag, like.source, 0, 0) for tag in SECTIONS}
     for key, element in chosen.items():
+        # A group or clone gets the chosen version of each member.
         element.children = [
             chosen.get(Key("resources", child.id), child) if child.tag in RESOURCES else child
             for child in element.children
@@ -179,6 +184,8 @@ def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: E
         elif referenced_ids(element) <= defined and (
             key.section != "resources" or key.name not in nested
         ):
+            # Objects that refer to a missing resource are left out, and members are already in their
+            # parent.
             empty_section = Element(key.section, like.source, 0, 0)
             sections.setdefault(key.section, empty_section).children.append(element)
     configuration.children = [
@@ -220,6 +227,7 @@ def with_unique_ids(configuration: Element) -> Element:
     taken = {element.id for element in named_objects}
     for element in copy.walk():
         if element.id and element not in named_objects and element.tag not in REFERENCE_TAGS:
+            # The suffix is arbitrary; it only has to make the id unique.
             while element.id in taken:
                 element.attributes["id"] = Value(f"{element.id}-{len(taken)}")
             taken.add(element.id)
@@ -239,12 +247,13 @@ def split_into_edits(old: Objects, new: Objects) -> list[Parts]:
     constraints that have to change with it."""
     parts = list(changed_parts(old, new))
     replaced = {part.key.name for part in parts if not part.tag and part.key.section == "resources"}
+    # Each edit is (linking resources, parts). Edits with a common linking resource are merged.
     edits: list[tuple[set[str], list[ObjectPart]]] = []
     for part in parts:
         names, group = _linking_resources(part, old, new, replaced), [part]
-        for other in [edit for edit in edits if edit[0] & names] if names else ():
-            edits.remove(other)
-            names, group = names | other[0], other[1] + group
+        for linked_edit in [edit for edit in edits if edit[0] & names] if names else ():
+            edits.remove(linked_edit)
+            names, group = names | linked_edit[0], linked_edit[1] + group
         edits.append((names, group))
     return [tuple(group) for _, group in edits]
 
@@ -252,6 +261,8 @@ def split_into_edits(old: Objects, new: Objects) -> list[Parts]:
 def changed_parts(old: Objects, new: Objects) -> Iterator[ObjectPart]:
     """Yields the parts that differ. A constraint that only has another id counts as unchanged; an object of
     another kind counts as replaced."""
+    # A removed constraint is filed under its content, so that an added one with the same content cancels
+    # it.
     removed: dict[Hashable, list[ObjectPart]] = defaultdict(list)
     for key in old:
         if key not in new:
@@ -354,6 +365,7 @@ def _describe_part(part: ObjectPart, old: Objects, new: Objects) -> str:
             f" {', '.join(_describe_members(member_ids(before), member_ids(after)))}"
         )
     if tag == OPERATIONS:
+        # The dictionaries serve as ordered sets; their values are not used.
         names = {
             op.get("name") or "": 0
             for op in (*_extra_operations(after, before), *_extra_operations(before, after))
@@ -369,11 +381,11 @@ def _describe_part(part: ObjectPart, old: Objects, new: Objects) -> str:
     return f"{subject}: {changes}" if changes else f"{_describe_object(key, after)} changes"
 
 
-def _extra_operations(element: Element, other: Element) -> Iterator[Element]:
-    """Returns the operations that `element` has and `other` does not."""
+def _extra_operations(element: Element, other_version: Element) -> Iterator[Element]:
+    """Returns the operations that `element` has and `other_version` does not."""
     known = {
         comparable_content(op)
-        for op_list in part_children(other, OPERATIONS)
+        for op_list in part_children(other_version, OPERATIONS)
         for op in op_list.children
     }
     operations = (op for op_list in part_children(element, OPERATIONS) for op in op_list.children)
@@ -381,10 +393,10 @@ def _extra_operations(element: Element, other: Element) -> Iterator[Element]:
 
 
 def _describe_members(before: list[str], after: list[str]) -> Iterator[str]:
-    if joined := [f"'{member}'" for member in after if member not in before]:
-        yield f"{listed(joined)} added"
-    if left := [f"'{member}'" for member in before if member not in after]:
-        yield f"{listed(left)} taken out"
+    if added := [f"'{member}'" for member in after if member not in before]:
+        yield f"{listed(added)} added"
+    if removed := [f"'{member}'" for member in before if member not in after]:
+        yield f"{listed(removed)} taken out"
     if [member for member in before if member in after] != [
         member for member in after if member in before
     ]:

@@ -10,8 +10,8 @@ from hadoctor.target import DEFAULT, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
 _UINT32_MAX = 0xFFFFFFFF
-"""Corosync calculates votes with 32 bits. As the votes of the device, this number means that they are not
-set."""
+"""The mask for the 32-bit arithmetic with which corosync calculates votes. If the votes of the device are
+this number, corosync treats them as not set."""
 
 
 class Votes(NamedTuple):
@@ -45,8 +45,8 @@ class Votes(NamedTuple):
 
     @property
     def tie_breaker_dropped(self) -> bool:
-        """Returns whether the tie breaker is configured but useless, as it needs wait_for_all with these
-        votes. Corosync then disables it, or does not start if last_man_standing is on too."""
+        """Returns whether the tie breaker is configured but useless: with an odd number of votes, it needs
+        wait_for_all. Corosync then disables it, or does not start if last_man_standing is on too."""
         return self.auto_tie_breaker and self.node_votes % 2 == 1 and not self.wait_for_all
 
     @property
@@ -61,6 +61,7 @@ class Votes(NamedTuple):
         if not self.device or not self.device_votes or not self.expected_votes:
             return False
         remaining = (self.expected_votes - self.device_votes) & _UINT32_MAX
+        # A number in the upper half of the range is negative as a signed number.
         return remaining < 2 or remaining > _UINT32_MAX // 2
 
     @property
@@ -76,12 +77,14 @@ class Votes(NamedTuple):
         if self.expected_votes and not self.tracking:
             return self.expected_votes
         if self.device and self.device_votes is None:
+            # The device then gets one vote less than all nodes together.
             return (2 * self.node_votes - 1) & _UINT32_MAX
         return self.node_votes
 
     @property
     def quorum(self) -> int:
         """Returns the number of votes needed for quorum at startup."""
+        # A majority is half of the votes plus one, in 32 bits.
         return 1 if self.two_node_in_force else max(1, ((self.expected + 2) & _UINT32_MAX) // 2)
 
 
@@ -129,6 +132,7 @@ def tie_breaker_ids(text: str) -> list[int]:
     ids: list[int] = []
     unread = text
     while match := re.match(r"[ \t\n\v\f\r]*([+-]?[0-9]+)", unread):
+        # As in C, a number beyond 64 bits becomes the nearest limit. 40 characters are enough to see that.
         number = max(-(2**63), min(int(match[1][:40]), 2**63 - 1))
         if number == 0 or (not ids and number & _UINT32_MAX == 0):
             break

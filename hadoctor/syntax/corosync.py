@@ -29,6 +29,7 @@ def parse(source: Source, target: Target = DEFAULT) -> Document:
     if not brace_problems:
         return Document(source, root, tuple(problems), nesting_sure=True)
 
+    # The braces do not match. Build the tree again, with the nesting that the indentation suggests.
     line_tokens, causes = close_by_indentation(
         source, line_tokens, builder.sections, brace_problems
     )
@@ -47,10 +48,12 @@ class _ConfTreeBuilder:
         self.surplus: list[Problem] = []
         """Problems for closing braces that close no section."""
         self.unclosed: list[Section] = []
+        """The sections that are still open at the end of the file."""
         self.sections: list[Section] = []
         """All sections, in text order."""
         self.root = Section(source, "", 0, 0, 0, 0)
         self.last_junk: Junk | None = None
+        """The last unusable line."""
         self.last_brace = -1
         """The start of the last line with a brace: several sections may end on it."""
 
@@ -61,6 +64,8 @@ class _ConfTreeBuilder:
         while stack:
             section, items = stack[-1]
             for item in items:
+                # A token is a `str`. Anything else is the tree of a section, which begins with its OPEN
+                # token.
                 if not isinstance(item, str):
                     children = iter(item.children)
                     subsection = self.open(next(children))  # type: ignore[arg-type]
@@ -101,6 +106,7 @@ class _ConfTreeBuilder:
             start + max(value_start, len(content)),
         )
         if key_start == key_end and self.reader.refuses_empty_key:
+            # `span[1:]` is the start and the end.
             self.problem(SyntaxProblemKind.EMPTY_KEY, *pair.span[1:])
         return pair
 
@@ -150,6 +156,7 @@ class _ConfTreeBuilder:
         if not line:
             return  # `close_by_indentation` inserted this token for a missing brace.
         start = line.start_pos or 0
+        # `_with_extra_closes` repeats a line for each section that it ends; check its text only once.
         if start != self.last_brace:
             self.text_around(start, line)
         self.last_brace = start
@@ -205,6 +212,7 @@ class LineReader(NamedTuple):
     strict: bool
     """Whether unusable lines are rejected (3.x) or silently ignored (2.x)."""
     refuses_empty_key: bool
+    """Whether a line with nothing before its colon is rejected."""
 
     @staticmethod
     def of(target: Target) -> LineReader:
@@ -344,36 +352,39 @@ def _with_extra_closes(line: Token) -> Iterator[Token]:
 TOP_LEVEL_SECTIONS = frozenset(
     ("totem", "nodelist", "quorum", "logging", "system", "uidgid", "nozzle", "resources", "service")
 )
+"""The sections that belong at the top level. A line that opens one suggests that the previous section has
+ended."""
 SUBSECTIONS = {
     "totem": ("interface",),
     "nodelist": ("node",),
     "quorum": ("device",),
     "logging": ("logger_subsys", "logging_daemon"),
 }
+"""The subsections that belong in each section."""
 
 
 def close_by_indentation(
-    source: Source, lines: list[Token], sections: list[Section], misplaced: list[Problem]
+    source: Source, lines: list[Token], sections: list[Section], brace_problems: list[Problem]
 ) -> tuple[list[Token], list[Problem]]:
     """Returns the lines with an empty CLOSE token for each missing brace, and the problems, placed at their
     causes.
 
     `sections` are the sections of these lines, in order."""
-    closer = _BraceInserter(
-        any(problem.kind is SyntaxProblemKind.UNCLOSED for problem in misplaced)
+    inserter = _BraceInserter(
+        any(problem.kind is SyntaxProblemKind.UNCLOSED for problem in brace_problems)
     )
     heads = iter(sections)
     for line in lines:
         if line.type == "OPEN":
-            closer.open(line, next(heads))
+            inserter.open(line, next(heads))
         elif line.type == "PAIR":
-            closer.pair(line, source)
+            inserter.pair(line, source)
         elif line.type == "CLOSE":
-            closer.close(line, source)
-        closer.lines.append(line)
-    for open_section in closer.stack:
-        closer.unclosed(open_section)
-    return closer.lines, closer.problems
+            inserter.close(line, source)
+        inserter.lines.append(line)
+    for open_section in inserter.stack:
+        inserter.unclosed(open_section)
+    return inserter.lines, inserter.problems
 
 
 class _OpenSection:
@@ -389,8 +400,8 @@ class _OpenSection:
 class _BraceInserter:
     """Follows the indentation line by line, and inserts the missing closing braces."""
 
-    def __init__(self, left_open: bool) -> None:
-        self.has_unclosed = left_open
+    def __init__(self, has_unclosed: bool) -> None:
+        self.has_unclosed = has_unclosed
         """Whether a brace is missing. If there are only surplus braces, all sections end where corosync
         ends them."""
         self.lines: list[Token] = []
@@ -401,6 +412,8 @@ class _BraceInserter:
 
     def open(self, line: Token, section: Section) -> None:
         self.leave(line, section.indent, section.head_span)
+        # A top-level section that is not indented deeper also ends the open sections, even if their content
+        # is not indented.
         while (
             self.has_unclosed
             and self.stack
@@ -428,7 +441,9 @@ class _BraceInserter:
             self.end(line, at)
 
     def deeper_than(self, indent: int) -> bool:
-        """Returns whether the innermost section is indented deeper, and its indentation is consistent."""
+        """Returns whether the head of the innermost section is indented deeper than `indent`. Returns False
+        if no brace is missing, or if the content of that section is not indented, as its indentation then
+        says nothing."""
         if not self.has_unclosed or not self.stack:
             return False
         innermost = self.stack[-1]
@@ -443,6 +458,8 @@ class _BraceInserter:
             if ended.indent != indent and self.early is None:
                 self.early = ended.section
             return
+        # No section is open, so this brace is surplus. The likely cause is an earlier brace that ended its
+        # section too soon.
         brace = Span(source, start + indent, start + indent + 1)
         if not self.problems or self.problems[-1].at != brace:
             cause = self.early.head_span if self.early else None

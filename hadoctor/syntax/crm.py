@@ -116,10 +116,13 @@ def _parse_comment(token: Token) -> ElementComment:
 def _parse_statement(
     source: Source, code: Token, comments: tuple[ElementComment, ...]
 ) -> Statement:
+    # The fast path. A text with fewer characters than the limit cannot have too many words.
     if len(code) < MAX_STATEMENT_WORDS:
-        plain = plain_words(code, code.start_pos or 0)
-        if plain and not plain[0].text.lower().startswith("xml"):
-            return Statement(source, tuple(plain), comments, plain[0].start, plain[-1].end)
+        simple_words = plain_words(code, code.start_pos or 0)
+        if simple_words and not simple_words[0].text.lower().startswith("xml"):
+            return Statement(
+                source, tuple(simple_words), comments, simple_words[0].start, simple_words[-1].end
+            )
     line = _logical_line_of(code)
     split = xml_words if line.text.startswith("xml") else split_words
     statement_words, message, at = split(line, MAX_STATEMENT_WORDS)
@@ -195,6 +198,7 @@ class LogicalLine:
 
 
 _BLANKS = " \t\x0b\x0c\x1c\x1d\x1e\x1f"
+# A pattern for one blank that Python's str.strip() removes, as UTF-8 bytes in a Latin-1 text.
 _BLANK = r"[ \t\x0b\x0c\x1c-\x1f]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]"
 _BLANK += r"|\xe2\x81\x9f|\xe3\x80\x80"
 _LEADING_BLANKS = re.compile(f"(?:{_BLANK})*")
@@ -216,6 +220,7 @@ _PHYSICAL_LINE = re.compile(r"[^\r\n]+")
 
 def logical_line(text: str, start: int) -> LogicalLine:
     """Returns the logical line for a statement or comment that begins at the byte `start`."""
+    # The text of each physical line, and its byte offset.
     pieces: list[tuple[str, int]] = []
     continued = False
     for match in _PHYSICAL_LINE.finditer(text):
@@ -245,6 +250,7 @@ def _strip_bounds(text: str) -> tuple[int, int]:
         if text[end - 1] in _BLANKS:
             end -= 1
         elif text.endswith(_MULTIBYTE_BLANKS, i, end):
+            # In UTF-8, the blanks that begin with 0xC2 have two bytes, and the others three.
             end -= 2 if text[end - 2] == "\xc2" else 3
         else:
             break
@@ -318,12 +324,14 @@ class CrmWord(NamedTuple):
             return self.start + i, self.start + j
         if j <= i:
             return offsets[i], offsets[i]
-        # A character may be followed by quotes or line ends, so it ends one byte after its start.
+        # The next character may be further on in the source, after quotes or a line end. So the end is one
+        # byte after the last character, not the offset of the next one.
         return offsets[i], offsets[j - 1] + 1
 
 
 _new_tuple = tuple.__new__
-"""Creates a word in half the time of its constructor, which matters as there are many."""
+"""`_new_tuple(CrmWord, fields)` creates a word in half the time of its constructor, which matters as there
+are many."""
 
 
 class SplitLine(NamedTuple):
@@ -343,6 +351,8 @@ _WORD = re.compile(
     r"""|['"\\]"""
 )
 _WORD_PART = re.compile(r"""([^'"\\]+)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)\"""")
+"""Matches a part of a word: plain text (group 1), an escaped character (2), or the text in single quotes
+(3) or double quotes (4)."""
 _IN_DOUBLE_QUOTES = re.compile(r"""[^\\]+|\\.""")
 _UNCLOSED_MESSAGES = {
     "'": "unclosed single quote",
@@ -356,6 +366,7 @@ _XML_WORD = re.compile(r"\S+")
 def plain_words(text: str, start: int) -> list[CrmWord] | None:
     """Returns the words of a statement that begins at the byte `start`, if only blanks separate them, as in
     most statements. Returns None if the statement needs the full parser, for example for quotes."""
+    # Each replacement has the same length as the original, so that the offsets stay valid.
     line = text.replace(" \\\n", "   ").replace("\n", " ").replace("\t", " ")
     if "\\" in line or '"' in line or "'" in line or not (line.isascii() and line.isprintable()):
         return None
@@ -380,6 +391,7 @@ def split_words(line: LogicalLine, max_words: int) -> SplitLine:
             run_end, shift = next(runs)
         if len(line_words) == max_words:
             return SplitLine(tuple(line_words), _TOO_MANY_WORDS.format(max_words), line.places[i])
+        # A group has matched only if the word has no quotes or escapes.
         if match.lastindex:
             if shift is not None and j <= run_end:
                 add(CrmWord(match[0], i + shift, j + shift))
@@ -440,6 +452,7 @@ def _word_parts(raw: str) -> Iterator[tuple[str, Sequence[int], int]]:
     for match in _WORD_PART.finditer(raw):
         group = match.lastindex or 1
         text, (i, j) = match[group], match.span(group)
+        # Only in double quotes (group 4) can a backslash still escape something.
         if group < 4 or "\\" not in text:
             yield text, range(i, j), j
             continue

@@ -21,8 +21,8 @@ from hadoctor.syntax.tree import Comment, Document, Section
 
 
 class Piece(NamedTuple):
-    """A piece of a derived text. `text` has one character per byte, and corresponds to the bytes from
-    `start` to `end` of the base text."""
+    """A piece of a derived text. `text` is decoded as Latin-1, so it has one character per byte. It
+    corresponds to the bytes from `start` to `end` of the base text."""
 
     text: str
     start: int
@@ -47,11 +47,13 @@ class DerivedSource(Source):
         self.base = base
         self._pieces = [piece for piece in pieces if piece.text] or [added_piece("", 0)]
         self._starts = [0, *accumulate(len(piece.text) for piece in self._pieces[:-1])]
+        """The offset of each piece in this text."""
         self._copied = [
             len(piece.text) == piece.end - piece.start
             and piece == copied_piece(base, piece.start, piece.end)
             for piece in self._pieces
         ]
+        """For each piece, whether it is an unchanged copy of its bytes in the base."""
         super().__init__(base.name, "".join(piece.text for piece in self._pieces).encode("latin-1"))
 
     @property
@@ -75,7 +77,8 @@ class DerivedSource(Source):
         """Returns the span of the base for a place in this text or in a text derived from it; None for any
         other place."""
         while isinstance(at.source, DerivedSource):
-            # The reader of crm commands works on a shallow copy, which has the same pieces.
+            # The pieces are compared, not the sources: `model/crm/session.py` parses a shallow copy of a
+            # source, which is another object with the same pieces.
             if at.source._pieces is self._pieces:
                 return self.in_base(at.start, at.end)
             at = at.source.in_base(at.start, at.end)
@@ -112,6 +115,7 @@ class DerivedSource(Source):
         words."""
         starts, ends = self._copies
         byte = at.start if at.end > at.start else at.start - 1
+        # The pieces that contain the byte are those that have started, minus those that have ended.
         return bisect_right(starts, byte) - bisect_right(ends, byte)
 
 
@@ -133,6 +137,7 @@ def changes_only_words(edit: Edit) -> bool:
 def _relocate_edits(edits: Iterable[Edit]) -> tuple[Edit, ...]:
     """Returns the edits moved to the user's file; none if any of them is impossible there. A word that is
     used several times must change in each use."""
+    # For each edit of the user's file: how many uses of its word the fix changes, and how many there are.
     counts: Counter[Edit] = Counter()
     needed: dict[Edit, int] = {}
     for edit in edits:

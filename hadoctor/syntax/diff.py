@@ -13,6 +13,7 @@ WINDOW_LINES = 150
 def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator[str]:
     """Yields the lines of all hunks of a unified diff, without the file header."""
     for hunk in _WindowedMatcher(before, after).get_grouped_opcodes(context):
+        # An opcode is (tag, start in `before`, end in `before`, start in `after`, end in `after`).
         yield f"@@ -{_format_range(hunk[0][1], hunk[-1][2])} +{_format_range(hunk[0][3], hunk[-1][4])} @@"
         for tag, i, i_end, j, j_end in hunk:
             yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
@@ -21,7 +22,8 @@ def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator
 
 
 def _format_range(start: int, end: int) -> str:
-    """Returns a range of lines as a hunk header writes it."""
+    """Returns a range of lines as a hunk header writes it: `first,count`, counted from 1. A single line has
+    no count, and an empty range names the line before it."""
     return str(end) if end - start == 1 else f"{min(start + 1, end)},{end - start}"
 
 
@@ -37,6 +39,8 @@ class _WindowedMatcher(SequenceMatcher[str]):
         i = j = 0
         for i_end, j_end in self._window_ends():
             window = SequenceMatcher(None, self.before[i:i_end], self.after[j:j_end])
+            # difflib ends each list with a block of size 0. Blocks that touch across a window's end are
+            # joined.
             for before_index, after_index, size in window.get_matching_blocks()[:-1]:
                 last = blocks[-1]
                 if (last.a + last.size, last.b + last.size) == (i + before_index, j + after_index):

@@ -12,7 +12,8 @@ from typing import NamedTuple
 from hadoctor.source import Source, Span, TooLargeError
 
 NOWHERE = -1
-"""The offset of anything that is not in the text, but was added by the shell or the reader."""
+"""The offset of anything that is not in the text, but was added as the crm shell would, or by the
+reader."""
 _MAX_INTERNED_LENGTH = 20
 _OFFSET_BITS = 28
 """The bits for one offset. They suffice for 256 MiB, four times the largest input."""
@@ -32,6 +33,8 @@ class Value:
         self, text: str, start: int = NOWHERE, end: int = NOWHERE, name_start: int = NOWHERE
     ) -> None:
         self.text = intern(text) if start >= 0 and len(text) < _MAX_INTERNED_LENGTH else text
+        # From the lowest bits: the start, the end, and the distance back to the name. Each is stored plus
+        # 1, so that NOWHERE becomes 0.
         name_distance = 0 if name_start < 0 else start - name_start + 1
         self._places = (name_distance << _OFFSET_BITS | end + 1) << _OFFSET_BITS | start + 1
 
@@ -179,6 +182,7 @@ _PARTS_BY_TAG = {
     **dict.fromkeys(("rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"), 8),
     **dict.fromkeys(("crmsh-ref", "resource_ref", "obj_ref"), 6),
 }
+"""The parts that an element counts as, for the tags that count as more than three."""
 
 
 def scale_limit(limit: int, size: int) -> int:

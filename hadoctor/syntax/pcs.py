@@ -13,6 +13,8 @@ from hadoctor.syntax.grammar import parser_for
 # Commands of pcs: their words and options.
 
 _QUOTING = re.compile(r"""\\\r?\n|\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)\"""")
+"""Matches a continued line, an escaped character (group 1), or the text in single quotes (2) or double
+quotes (3)."""
 _IN_DOUBLE_QUOTES = re.compile(r"""\\\r?\n|\\([$`"\\])""")
 
 
@@ -55,6 +57,7 @@ class Word(NamedTuple):
     def value(self) -> Value:
         """Returns the word as the value of an attribute, whose place is within the quotes."""
         source, start, end = self.at
+        # Each condition counts as 1 if there is a quote to skip.
         start += start < end and source.data[start] in b"'\""
         end -= start < end and source.data[end - 1] in b"'\""
         return Value(self.text, start, end, self.name_start)
@@ -94,6 +97,8 @@ class Invocation(NamedTuple):
 def parse_commands(source: Source) -> Iterator[Invocation]:
     comments_above: list[Span] = []
     for line in parser_for("pcs").parse(f"{source.text}\n").children:
+        # A line has a command, a comment, or both. The comment is a token, which is a `str`; the command is
+        # a tree.
         parts: list[Any] = cast(Any, line).children
         comment = _command_word(source, parts[-1]).at if isinstance(parts[-1], str) else None
         if not isinstance(parts[0], str):
@@ -154,6 +159,8 @@ _PARENTHESIS_OR_TEXT = re.compile(r"[()]|[^()]+")
 
 
 class RuleError(Exception):
+    """An invalid rule expression: `why` is the message, and `at` the place."""
+
     def __init__(self, why: str, at: Span) -> None:
         super().__init__(why)
         self.why = why
@@ -168,6 +175,7 @@ class Expression(NamedTuple):
     at: Span
     inside: tuple[Expression, ...] = ()
     depth: int = 0
+    """The number of levels of `rule` elements in this expression, including itself."""
 
 
 def words_in(at: Span) -> list[Word]:
@@ -192,6 +200,7 @@ def parse_expression(words: Sequence[Word]) -> Expression:
             end += len(part.text) + 1
     if not parts:
         raise RuleError("the rule is empty", words[0].at)
+    # The grammar splits at blanks, so a part must not contain any. Its real text is taken from `parts`.
     text = " ".join(part.text.replace(" ", "_") for part in parts.values())
     try:
         tree = parser_for("pcs_rule").parse(text)
@@ -214,6 +223,7 @@ def _split_word(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
     source, start, end = word.at
     for text in texts:
         data = text.encode(errors="replace")
+        # The search is limited to 200 bytes beyond the previous part, which keeps the time linear.
         offset = source.data.find(data, start, min(end, start + len(data) + 200))
         if offset >= 0:
             start = offset + len(data)
@@ -223,6 +233,8 @@ def _split_word(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
 def _compound_expression(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
     """Returns the expression for a tree with `and` and `or`. They have equal precedence and group from the
     left. `parts` has the words by their offset in the parsed text."""
+    # `start` is the grammar's rule for operands with operators between them. With one child, it only wraps
+    # that operand.
     while tree.data == "start" and len(tree.children) == 1:
         tree = tree.children[0]
     if tree.data != "start":
@@ -266,6 +278,7 @@ def _simple_expression(tree: Any, parts: Mapping[int, Word]) -> Expression:
         return Expression("rsc_expression", _agent_attributes(arguments[0]), at)
     if tree.data == "range":
         return _date_range(words, at)
+    # A comparison remains: ATTRIBUTE OPERATION [TYPE] VALUE.
     operation = _lower(arguments[0])
     bound = {"gt": "start", "lt": "end"}.get(operation.text)
     if first.text.lower() == "date" and bound and len(arguments) == 2:
@@ -277,6 +290,8 @@ def _simple_expression(tree: Any, parts: Mapping[int, Word]) -> Expression:
 
 
 def _date_range(words: Sequence[Word], at: Span) -> Expression:
+    """Returns the expression for `date in_range [START] to END` or `date in_range [START] to duration
+    NAME=VALUE…`."""
     subject, operation, *arguments = words
     if subject.text.lower() != "date":
         raise RuleError("only 'date' can be in a range", subject.at)
@@ -317,7 +332,9 @@ _HANGING_INDENT = 4
 _MIN_WRAP_WIDTH = 40
 """pcs is assumed not to wrap lines that fit into this width."""
 _MAIL_WIDTH = 64
+"""A line that a mail program or a terminal has wrapped is assumed to have been longer than this."""
 _TERMINAL_WIDTH = 80
+"""The smallest width that is assumed for a terminal."""
 _LINE_START = (
     r"[A-Z][A-Za-z ()]{0,40}:(?!\S)|Level \d|[#$]|\[?[\w.-]{1,80}(?:@|:[~/])|(?:sudo )?pcs "
 )
@@ -325,6 +342,8 @@ _LINE_START = (
 _TRAILING_COMMENT = r"""(?m)([=)]\S{0,200}) {1,80}# [^"'\r\n]{0,200}(?=\r?$)"""
 """Matches a comment that the author of a guide has added at the end of a line."""
 _PARENTHESIZED_ITEM = r"""([^\s=:]{1,200})(?:=|: ?(?!\S{1,200}=))("[^"]*"|\S*)|\S+"""
+"""Matches an item in parentheses: a name (group 1) with `=` or `:` and its value (group 2), or a plain
+word."""
 
 
 class Parenthesized(NamedTuple):
@@ -357,6 +376,7 @@ class UserInputLine(NamedTuple):
 
 def parse_config_output(source: Source) -> Iterator[PcsOutputLine | UserInputLine]:
     """Yields the lines of the output of `pcs config`, with wrapped lines joined."""
+    # A no-break space has two bytes, so it becomes a blank and a filler. Comments become blanks.
     text = source.text.replace("\xc2\xa0", f" {_FILLER}")
     text = _unwrap_lines(
         re.sub(_TRAILING_COMMENT, lambda match: match[1].ljust(len(match[0])), text)
@@ -386,10 +406,12 @@ def _indent_width(indentation: str) -> int:
 def _output_item(source: Source, token: Any) -> Item:
     start = token.start_pos
     if token.type == "PAIR":
+        # If the name is quoted, it may contain `=` itself.
         equals_at = token.index("=", token.find('"=') if token[0] == '"' and '"=' in token else 0)
         return _output_pair(
             source, start, token[:equals_at], start + equals_at + 1, token[equals_at + 1 :]
         )
+    # ASIDE is the grammar's token for a group in parentheses.
     if token.type != "ASIDE":
         return _output_word(source, start, token)
     matches = re.finditer(_PARENTHESIZED_ITEM, token[1:-1], re.ASCII)
@@ -428,18 +450,24 @@ def _unwrap_lines(text: str) -> str:
     lengths = [len(row.rstrip("\r")) for row in rows]
     indents = [length - len(row) for length, row in zip(lengths, stripped, strict=True)]
     margin = min((indent for indent, row in zip(indents, stripped, strict=True) if row), default=0)
+    # `line_start` is the index of the row with which the current unwrapped line began.
     widest, line_start = max(lengths), 0
     result = [rows[0]]
     for n in range(1, len(rows)):
         previous, row = stripped[n - 1], stripped[n]
+        # The width that the previous row would have needed for the first word of this row.
         needed_width = lengths[n - 1] + 1 + len(row.partition(" ")[0])
         wrapped_by_pcs = (
             indents[n] == indents[line_start] + _HANGING_INDENT and needed_width > _MIN_WRAP_WIDTH
         )
+        # A terminal or mail program continues an indented line at the left margin, or one blank from it.
         wrapped_by_others = (
             indents[n] <= margin + 1 < indents[line_start] + 1 and needed_width > _MAIL_WIDTH
         )
         wrapped_by_others &= indents[n] < indents[line_start]
+        # The row begins a new line if nothing suggests wrapping, if it looks like the start of a line, if
+        # it follows a comment, or if it is indented from the margin while the previous row is shorter than
+        # the widest.
         if (
             not (previous and row and (wrapped_by_pcs or wrapped_by_others))
             or re.match(_LINE_START, row)
@@ -451,6 +479,7 @@ def _unwrap_lines(text: str) -> str:
             line_start = n
             result += ["\n", rows[n]]
             continue
+        # Whether the previous row reaches the right edge, where a word may have been cut.
         is_full = lengths[n - 1] == widest and (
             wrapped_by_pcs or (widest >= _TERMINAL_WIDTH and not indents[n])
         )
@@ -471,6 +500,7 @@ def _is_one_word(last_word: str, next_word: str, is_full: bool, by_pcs: bool) ->
     line is full."""
     if by_pcs and re.search(r"\w-\Z", last_word[-2:]):
         return True
+    # A pair or a closing parenthesis, followed by another pair or an opening parenthesis, is two words.
     complete = "=" in last_word or last_word.endswith(")")
     if not is_full or (complete and re.match(r"\(|[\w-]+=.", next_word)):
         return False

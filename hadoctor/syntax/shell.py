@@ -34,6 +34,7 @@ class WordPart(NamedTuple):
     start: int
     end: int
     quoted: bool = False
+    """Whether the part is inside quotes or a here-document."""
     steps: Sequence[ShellStep] = ()
 
 
@@ -44,6 +45,7 @@ class RawLine(NamedTuple):
     """A comment, or a line in another language."""
 
     kind: str
+    """`comment`, or the name of the group that matched in the parser's `verbatim` pattern."""
     start: int
     end: int
 
@@ -56,6 +58,7 @@ class HereDocument(NamedTuple):
     literal: bool
     indented: bool
     bits: list[WordPart]
+    """The text of the document, as parts of a word."""
 
 
 class SimpleCommand:
@@ -94,6 +97,7 @@ class ShellStep(NamedTuple):
 
 
 MAX_NESTING = 24
+"""The maximum depth of compound commands and substitutions. It limits the recursion of the parser."""
 _CLUSTER_SHELL = r"(?:sudo |/usr/s?bin/)?(?:pcs|crm)\s"
 _PROMPT = (
     r"(?:\([\w.-]{1,40}\) )?(?:\[[^\]\s][^\]\n]{0,80}\] ?[$#%>]"  # [root@n1 ~]#
@@ -105,7 +109,9 @@ PROMPT = re.compile(_PROMPT)
 ROOT_PROMPT = re.compile(
     rf"#[ \t]+(?={_CLUSTER_SHELL}|(?:sudo|ssh|cat|tee|export|docker|podman|for \w+ in) |\w+=\S)"
 )
+"""Matches a lone `#` as a prompt. It looks like a comment, so a typical command must follow."""
 _BLANKS = re.compile(r"(?:[ \t]|\r(?=\n)|\\[ \t]*\r?\n(?:[ \t]*> (?!/))?)*")
+"""Matches blanks and continued lines, with the prompt `> ` that a shell prints on the next line."""
 _REST_OF_LINE = re.compile(r"[^\r\n]*")
 _LOGICAL_LINE = re.compile(r"(?:[^\r\n]*\\[ \t]*\r?\n)*[^\r\n]*")
 _OPERATOR = re.compile(r";;&?|;&|&&|\|\||\|&?|;|&(?!>)|[\r\n]")
@@ -113,6 +119,7 @@ _PLACEHOLDER = (
     r"\{\{.{0,300}?\}\}|\{%.{0,300}?%\}|<%.{0,300}?%>|(?<!cat)(?<!cat )<<\w{1,60}>>"
     r"|<[A-Za-z](?:[^<>\n;&'\"$]{0,80}[^<>\s;&'\"$])?(?<! \d)>"
 )
+"""Matches text that a user or a template engine has to fill in, such as `<node>` and `{{ ip }}`."""
 _REDIRECTION = re.compile(rf"(?!{_PLACEHOLDER})(?:\d?(?:<<<|<<-?|>>|[<>]&|>\||<>|[<>])|&>>?)(?!\()")
 _EXPANSION = (
     r"(?P<variable>\$(?:[A-Za-z_]\w*|[\d@*]|\{(?:\w+|[@*])\}|\{\w+:?[-=?][^{}\n]{0,200}\}))"
@@ -126,6 +133,8 @@ _UNQUOTED_PART = re.compile(
     r"|(?P<process>[<>]\()|(?P<escape>\\[^\r\n])|(?P<quote>['\"])|(?P<other>[$`{\\]))",
     re.ASCII,
 )
+"""Matches the next part of a word outside quotes. The name of the group says what it is: see
+`_KIND_BY_GROUP`."""
 _QUOTED_PART = re.compile(
     rf"(?P<text>[^\"\\$`{{<\n]+)|{_EXPANSION}|(?P<escape>\\[$`\"\\])|(?P<other>[\s\S])", re.ASCII
 )
@@ -137,6 +146,8 @@ _KIND_BY_GROUP = {
     "join": WordPartKind.MARK,
     "escape": WordPartKind.ESCAPE,
 }
+"""The kind of a part, by the name of the group that matched. The groups that are missing here begin a
+quoted text or a substitution, which need more parsing."""
 _KEYWORD = re.compile(
     r"(?:if|then|elif|else|fi|case|esac|for|while|until|do|done|[{}!])(?![^\s;&|()<>])|[()]|;[;&]"
 )
@@ -145,6 +156,7 @@ _FUNCTION_HEAD = re.compile(
 )
 _FOR_HEAD = re.compile(r"[ \t]+(\w+)(?:[ \t]+in\b|(?=[ \t]*[;\n]))|[ \t]*\(\(.{0,300}?\)\)")
 _TEST_COMMAND = re.compile(r"\[\[ [\s\S]{0,500}? \]\]|\(\(.{0,300}?\)\)")
+"""Matches `[[ … ]]` and `(( … ))`, whose content is not parsed."""
 _CASE_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
 
 
@@ -163,6 +175,7 @@ class Parser:
         session: bool = False,
         root: bool = False,
     ) -> None:
+        # `at` is the current offset in the text.
         self.text, (self.at, self.end) = text, block
         self.verbatim, self.session, self.root = verbatim, session, root
         self.depth = 0
@@ -190,11 +203,12 @@ class Parser:
         last_operator = ""
         self.closers.append(closers)
         self.depth += 1
+        # `_BLANKS` always matches, even if there are no blanks.
         while self._take(_BLANKS) and self.at < self.end:
             if self.fresh and (line := self._begin_line()):
                 steps.append(ShellStep(line, ""))
-            elif (word := self._peek(_KEYWORD)) and any(
-                word[0] in closer for closer in self.closers
+            elif (keyword := self._peek(_KEYWORD)) and any(
+                keyword[0] in construct_closers for construct_closers in self.closers
             ):
                 break
             elif self.session and closers == (")",) and self._ends_line():
@@ -235,6 +249,7 @@ class Parser:
         """Reads the here-documents of the line that has just ended."""
         self.fresh = True
         for document in self.waiting:
+            # In a pasted session, the shell has printed the prompt `> ` before each line.
             prompted = self.session and self.text.startswith("> ", self.at)
             while self.at < self.end:
                 start = self.at + 2 * (prompted and self.text.startswith("> ", self.at))
@@ -289,11 +304,11 @@ class Parser:
         elif self.session and keyword != "case" and not self._has_then_or_do():
             return None
         elif keyword == "if":
-            word = keyword
-            while word not in ("fi", ""):
-                bodies.append([] if word == "else" else self._body("then"))
+            clause = keyword
+            while clause not in ("fi", ""):
+                bodies.append([] if clause == "else" else self._body("then"))
                 bodies.append(self.steps("elif", "else", "fi"))
-                word = self._take_keyword("elif", "else", "fi")
+                clause = self._take_keyword("elif", "else", "fi")
         elif keyword in ("while", "until"):
             bodies = [self._body("do"), self._body("done")]
         elif keyword == "for" and (head := self._take(_FOR_HEAD)):
@@ -312,8 +327,8 @@ class Parser:
         return Compound(keyword, start, self.at, bodies, name, words)
 
     def _has_then_or_do(self) -> bool:
-        """Returns whether `then` or `do` follows, so that a line that begins with `if` or `for` is not
-        prose."""
+        """Returns whether `then` or `do` follows within 400 characters, so that a line that begins with
+        `if` or `for` is not prose."""
         ahead = self.text[self.at : min(self.at + 400, self.end)]
         return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
 
@@ -341,6 +356,7 @@ class Parser:
         return command
 
     def _redirect(self, command: SimpleCommand, operator: str, target: Word) -> None:
+        # `0<<` is the same as `<<`, and `1>` as `>`.
         if operator.lstrip("0") in ("<<", "<<-") and target:
             written = self.text[target[0].start : target[-1].end]
             marker = re.sub(r"""['"\\]""", "", written)
@@ -387,12 +403,15 @@ class Parser:
     def _is_runaway_quote(self, closed: re.Match[str]) -> bool:
         """Returns whether a quoted text spans lines only by accident: its opening quote is an apostrophe or
         was not closed, and an unrelated quote on a later line matches it."""
+        # The text is on one line, or its lines are continued with a backslash.
         if not re.search(r"[^\\\s][ \t]*\r?\n", closed[0]):
             return False
         start, end = closed.span()
         before, after = self.text[start - 1 : start], self.text[end : end + 1]
+        # A quote next to a letter or digit is an apostrophe, as in "don't", or opens another text.
         if self.session and (before.isalnum() or after.isalnum()):
             return True
+        # In `a="x` … `b="y"`, the quote that seems to close the first value opens the second.
         return before == "=" and after.isalnum() and closed[0][-2] == "="
 
     def quoted(self, closer: str) -> list[WordPart]:
@@ -401,6 +420,7 @@ class Parser:
         while not (closer and self.text.startswith(closer, self.at)):
             if (match := self._take(_QUOTED_PART)) is None:
                 break
+            # In a here-document, a backslash does not escape a quote.
             if not closer and match[0] == '\\"':
                 parts.append(WordPart(WordPartKind.TEXT, *match.span(), quoted=True))
             else:

@@ -53,6 +53,8 @@ class Pair(NamedTuple):
 
 
 class Comment(NamedTuple):
+    """A comment line. `start` and `end` are the offsets of the whole line."""
+
     source: Source
     start: int
     end: int
@@ -131,6 +133,7 @@ class Section:
 
     @property
     def closed(self) -> bool:
+        """Returns whether the section has a closing brace."""
         return self.close_start >= 0
 
     @property

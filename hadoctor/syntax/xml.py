@@ -22,8 +22,8 @@ MAX_DEPTH = 257
 """The maximum depth of libxml2 (without an option that Pacemaker does not set)."""
 MAX_ELEMENTS = 400_000
 MAX_ATTRIBUTES = 1_000_000
-"""The maximum numbers of elements and attributes in the output of a program. Comments count as
-attributes."""
+"""The maximum numbers of elements and attributes if `parse` gets no budget, as for the output of a program.
+Comments count as attributes."""
 MAX_TEXT_PROBLEMS = 100
 """The maximum number of problems that are reported for text between elements."""
 
@@ -37,8 +37,9 @@ class XmlProblem(NamedTuple):
     """A problem in the text.
 
     `fatal` is True if the text is not well-formed, and reading ended there. Otherwise the problem is text
-    between elements. Pacemaker and the crm shell drop plain text before they look at anything. A CDATA
-    section is `refused` by Pacemaker, as its schemas allow no text; the crm shell drops that too."""
+    between elements, and `refused` says whether Pacemaker rejects it. Pacemaker drops plain text before it
+    validates the XML. It keeps a CDATA section, which its schemas do not allow. The crm shell drops
+    both."""
 
     message: str
     at: Span
@@ -76,6 +77,7 @@ def parse_text(text: str, source: Source, offset_of: Callable[[int], int]) -> Xm
     `offset_of` maps an index in `text` (including its length) to the byte offset in `source`."""
     data = text.encode("utf-8", "surrogatepass")
     place = offset_of
+    # Expat reports byte offsets, but `offset_of` takes the index of a character.
     if len(data) != len(text):
         starts: list[int] = []
         at = 0
@@ -113,14 +115,18 @@ class _ElementBuilder:
         self.wide = encoding is None and (
             data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]
         )
+        """Whether the data is in UTF-16."""
         self.root: Element | None = None
         self.stack: list[Element] = []
         self.problems: list[XmlProblem] = []
         self.elements = 0
+        """The number of elements so far."""
         self.attributes = 0
+        """The number of attributes and comments so far."""
         self.texts = 0
         """The number of texts between elements that were reported."""
         self.in_text = False
+        """Whether the current text was already seen. Expat delivers one text in several calls."""
         self.in_cdata = False
         self.budget: Budget | None = None
 
@@ -186,9 +192,12 @@ class _ElementBuilder:
             self.problem(f"elements are nested more than {MAX_DEPTH} deep", at, at + 1)
             raise _StopError
         if tag in _OPERATION_HISTORY_TAGS and self.budget and self.in_status():
+            # The element is not added to its parent, and so is left out. It is on the stack only for its
+            # end tag.
             self.stack.append(Element(tag, self.source, at, at + 1))
             return
         self.elements += 1
+        # Expat's list has a name and a value for each attribute.
         self.count(tag, len(attributes) >> 1, at)
         if self.wide or self.place is not None:
             element = self.element(tag, attributes, at)
@@ -201,6 +210,7 @@ class _ElementBuilder:
         self.stack.append(element)
 
     def in_status(self) -> bool:
+        """Returns whether the parser is inside `<status>`, a child of the root element."""
         return len(self.stack) > 1 and self.stack[1].tag == "status"
 
     def count(self, tag: str, attributes: int, at: int) -> None:
@@ -236,6 +246,7 @@ class _ElementBuilder:
         element = self.stack.pop()
         if self.place is None and not element.children:
             element.children = NO_CHILDREN
+        # Expat reports the end of `<a/>` at the byte after it. An end tag there belongs to the parent.
         if self.data[at - 2 : at] == b"/>" and self.offset(at) == element.head_end:
             return  # A self-closing element; the end tag here belongs to another.
         if self.data.startswith(b"</", at):
@@ -282,6 +293,7 @@ class _ElementBuilder:
         at = self.parser.CurrentByteIndex
         start = self.data.rfind(b"<!DOCTYPE", 0, at + len(b"<!DOCTYPE"))
         start = at if start < 0 else start
+        # The place is the 9 bytes of `<!DOCTYPE`.
         self.problem("document type: not read, because it can declare entities", start, start + 9)
         raise _StopError
 
@@ -303,6 +315,7 @@ def _locate_element(
             values[attributes[i]] = Value(attributes[i + 1])
             continue
         end = attribute.end()
+        # The value is in group 2 if it has double quotes, and in group 3 with single quotes.
         start, stop = attribute.span(2) if attribute.lastindex == 2 else attribute.span(3)
         values[attributes[i]] = Value(attributes[i + 1], start, stop, attribute.start(1))
     close = raw.find(b">", end)
@@ -379,8 +392,8 @@ def explain_expat_error(code: int, data: bytes, at: int, open_tag: str, has_root
     if code == UNDEFINED_ENTITY:
         match = _REFERENCE.match(data, at)
         word = match.group() if match else b"&"
-        shown = word.decode("utf-8", "replace")
-        return XmlFault(f"unknown entity '{shown}'", at, at + len(word))
+        entity = word.decode("utf-8", "replace")
+        return XmlFault(f"unknown entity '{entity}'", at, at + len(word))
     if code in (SYNTAX, INVALID_TOKEN):
         if not has_root and (leading_text := _text_before_root(data, at)) is not None:
             return leading_text
@@ -391,8 +404,10 @@ def explain_expat_error(code: int, data: bytes, at: int, open_tag: str, has_root
 def _text_before_root(data: bytes, at: int) -> XmlFault | None:
     """Returns the error for text where the first tag should be, as in a file that is not XML at all;
     otherwise None."""
+    # Bytes that are not printable ASCII get their message from `_describe_invalid_token`.
     if not b" " <= data[at : at + 1] < b"\x80":
         return None
+    # The three bytes are the byte order mark of UTF-8.
     head = data[: min(at + 1, 200)].removeprefix(b"\xef\xbb\xbf")
     text = head.lstrip()
     if not text or text.startswith(b"<") or text[0] < ord(" "):
@@ -435,8 +450,8 @@ def _describe_invalid_token(data: bytes, at: int, open_tag: str) -> str:
     if before.rfind(b"<") >= 0 and b">" not in tag and (fault := _describe_tag_mistake(byte, tag)):
         return fault
     where = f" inside <{open_tag}>" if open_tag else ""
-    shown = "space" if byte.isspace() else f"'{byte.decode('ascii')}'"
-    return f"unexpected {shown}{where}"
+    description = "space" if byte.isspace() else f"'{byte.decode('ascii')}'"
+    return f"unexpected {description}{where}"
 
 
 def _describe_tag_mistake(byte: bytes, before: bytes) -> str:

@@ -28,17 +28,21 @@ _WORD_PATTERNS = {
     "'": r"('')|([^ \t\r\n']+)",
     "": r"()([^ \t\r\n]+)",
 }
-"""For each kind of quotes, a pattern that matches an escaped character (group 1) or literal text (group
-2)."""
+"""For each kind of quotes, a pattern that matches an escaped character (group 1) or literal text (group 2).
+An escaped blank or line end matches without a group."""
 
 
 class YamlError(Exception):
+    """A text that is not valid YAML, or too large. `at` is the place of the error."""
+
     def __init__(self, why: str, at: Span) -> None:
         super().__init__(f"line {at.line}: {why}")
         self.at = at
 
 
 class Scalar(NamedTuple):
+    """A single value: a text, number or boolean."""
+
     at: Span
     """The span including quotes, anchor and tag."""
     parsed: str
@@ -49,6 +53,7 @@ class Scalar(NamedTuple):
     @property
     def text(self) -> str:
         """Returns the value, with one character per byte."""
+        # Without an `x`, `_TO_ASCII` has replaced nothing.
         if "x" not in self.parsed and self.parsed.isascii():
             return self.parsed
         return "".join(piece.text for piece in self.pieces)
@@ -58,11 +63,15 @@ class Scalar(NamedTuple):
         """Returns the value as pieces for a derived text, each with its place in the source."""
         source, start, end = self.at
         raw = copied_piece(source, start, end).text
+        # Skip the anchor, the tag, and the opening quote or the header line of a block.
         opening = {"|": r"[^\n]*", ">": r"[^\n]*"}.get(self.style, self.style)
         head = re.match(rf"(?:[&!]\S*\s*)*{opening}", raw)
         content_start = head.end() if head else 0
         quote = self.style if self.style in _WORD_PATTERNS else ""
         pieces: list[Piece] = []
+        # PyYAML folds only blanks, so the words of the source and of `parsed` are in the same order. Each
+        # word is taken from the source, and the blanks before it from `parsed`. `consumed` is the index in
+        # `parsed`.
         consumed, last_end = 0, start + content_start
         for word in re.compile(_WORD_PATTERNS[quote]).finditer(
             raw, content_start, len(raw) - len(quote)
@@ -76,6 +85,7 @@ class Scalar(NamedTuple):
             pieces += Piece(blank, last_end, word_start), Piece(text, word_start, word_end)
             consumed, last_end = consumed + (1 if word[1] else len(text)), word_end
         trailing = self.parsed[consumed:]
+        # If the words do not line up, as after an escape such as `\x20`, the value becomes one piece.
         if trailing.strip() or consumed > len(self.parsed):  # a blank was written as a number
             return [Piece(_as_byte_text(self.parsed), start, end)]
         return [piece for piece in (*pieces, Piece(trailing, last_end, last_end)) if piece.text]
@@ -101,6 +111,7 @@ Node = Scalar | YamlSequence | YamlMapping
 
 def parse_documents(source: Source) -> list[Node]:
     """Returns the root of each document in a text. An alias is the same object as its anchor."""
+    # The byte order mark becomes three line ends, so that the offsets stay valid.
     text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", source.data).translate(_TO_ASCII).decode()
     try:
         return _build_tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
@@ -111,7 +122,9 @@ def parse_documents(source: Source) -> list[Node]:
 
 def _build_tree(source: Source, events: Iterator[Any]) -> list[Node]:
     items: list[Node] = []
+    # For each open collection: its start event, the count of nodes before it, and the items of its parent.
     stack: list[tuple[Any, int, list[Node]]] = []
+    # For each anchor: its node, and the number of nodes that an alias to it adds.
     anchors: dict[str, tuple[Node, int]] = {}
     count = 0
     for event in events:
@@ -152,9 +165,9 @@ def _build_mapping(at: Span, nodes: list[Node]) -> YamlMapping:
     pairs = zip(nodes[::2], nodes[1::2], strict=True)
     entries = {key.text: (key, value) for key, value in pairs if isinstance(key, Scalar)}
     _, merged = entries.pop("<<", (None, None))
-    for other in merged.items if isinstance(merged, YamlSequence) else (merged,):
-        if isinstance(other, YamlMapping):
-            entries = other.entries | entries
+    for merged_mapping in merged.items if isinstance(merged, YamlSequence) else (merged,):
+        if isinstance(merged_mapping, YamlMapping):
+            entries = merged_mapping.entries | entries
     return YamlMapping(at, entries)
 
 
