@@ -41,5 +41,6 @@ def renderer(name: str) -> Renderer:
     from importlib import import_module
 
     module = import_module(f"hadoctor.report.{_MODULES[name]}")
+    # A module has a function `render_<format>` for each of its formats, or a single `render`.
     render: Renderer = getattr(module, f"render_{name.replace('-', '_')}", None) or module.render
     return render

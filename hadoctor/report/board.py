@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 Lines = Iterator[list[Piece]]
 
+# The style and sign of a layer, by the worst severity of its findings. None stands for a healthy layer.
 BOARD_SIGNS = {
     None: ("good", "✓"),
     Severity.WARNING: ("warning", "!"),
@@ -92,32 +93,32 @@ class BoardInfo(NamedTuple):
     """The info findings that the board names."""
 
 
-def document(report: Report, node: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
+def document(report: Report, node_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
     """Yields the lines of the whole board."""
-    node = node._replace(noted=tuple(_notable_infos(report, node)))
-    yield [HANG, ("path", printable(node.head))]
-    yield from _layers(report, node, columns)
+    node_info = node_info._replace(noted=tuple(_notable_infos(report, node_info)))
+    yield [HANG, ("path", printable(node_info.head))]
+    yield from _layers(report, node_info, columns)
     yield []
-    yield from body(report, node, verbose, columns)
+    yield from body(report, node_info, verbose, columns)
 
 
-def body(report: Report, node: BoardInfo, verbose: bool, columns: int) -> Lines:
+def body(report: Report, node_info: BoardInfo, verbose: bool, columns: int) -> Lines:
     """Yields the lines below the status lines of the layers."""
     causes = fold_causes(report.causes)
-    offered = ""
-    if node.plan is not None and causes:
-        offered = describe_repairs(node.plan, causes[0].findings)
-    causes = [_with_next_step(node.plan, cause) for cause in causes]
+    repair_offer = ""
+    if node_info.plan is not None and causes:
+        repair_offer = describe_repairs(node_info.plan, causes[0].findings)
+    causes = [_with_next_step(node_info.plan, cause) for cause in causes]
     yield from _problems(causes, verbose, columns)
-    if node.noted and not verbose:
+    if node_info.noted and not verbose:
         yield [("plain", "for information:")]
-        yield from (line for info in node.noted for line in short_lines(ShownFinding(info)))
+        yield from (line for info in node_info.noted for line in short_lines(ShownFinding(info)))
         yield []
-    if node.recent:
-        yield [HANG, ("warning", printable(node.recent))]
+    if node_info.recent:
+        yield [HANG, ("warning", printable(node_info.recent))]
     yield from remaining_lines(report, verbose, columns)
-    shown = Counter(reported.severity for cause in causes for reported in cause.findings)
-    yield from _closing_lines(report, node, shown, offered, verbose)
+    severity_counts = Counter(reported.severity for cause in causes for reported in cause.findings)
+    yield from _closing_lines(report, node_info, severity_counts, repair_offer, verbose)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -136,22 +137,30 @@ def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
         yield from skipped_lines(report)
 
 
-def _layers(report: Report, node: BoardInfo, columns: int) -> Lines:
+def _layers(report: Report, node_info: BoardInfo, columns: int) -> Lines:
+    """Yields the status line of each layer: its worst finding, why it is not verified, or that it is
+    healthy."""
     causes = fold_causes(report.causes)
     for name in LAYERS:
         findings = _findings_of_layer(causes, name)
         worst = max((reported.severity for reported in findings), default=None)
         if worst is None:
-            why = "not used on this node" if name in node.unused else why_unverified(report, name)
+            why = (
+                "not used on this node"
+                if name in node_info.unused
+                else why_unverified(report, name)
+            )
             if why:
+                # The sign with its indentation, and the spaces around the name, take 5 columns.
                 room = columns - LAYER_WIDTH - 5
                 text = ("dim", shortened(printable(why), room))
                 yield [_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), text]
             else:
-                yield [_sign(BOARD_SIGNS[None]), *_healthy_layer(node, name, columns)]
+                yield [_sign(BOARD_SIGNS[None]), *_healthy_layer(node_info, name, columns)]
             continue
         first, *others = [reported for reported in findings if reported.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
+        # As above, and one more column for the space after the code.
         room = columns - LAYER_WIDTH - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
@@ -164,8 +173,8 @@ def _layers(report: Report, node: BoardInfo, columns: int) -> Lines:
 
 
 def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reported]:
-    """Returns the listed findings of a layer or, if it has none, the listed findings that cover its
-    findings."""
+    """Returns the findings of a layer that the board lists. If all of them are folded into findings of
+    other layers (see `fold.py`), it returns those instead, so that the layer does not look healthy."""
     findings = [
         reported for cause in causes for reported in cause.findings if layer_of(reported) == name
     ]
@@ -176,9 +185,10 @@ def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reporte
     ]
 
 
-def _notable_infos(report: Report, node: BoardInfo) -> Iterator[Reported]:
-    """Yields the first info finding of each healthy layer that probably points to a mistake."""
-    taken = {
+def _notable_infos(report: Report, node_info: BoardInfo) -> Iterator[Reported]:
+    """Yields at most one info finding for each healthy layer: the first whose rule has `noted` set, which
+    marks a probable mistake."""
+    done_layers = {
         layer_of(reported) for reported in report.findings if reported.severity > Severity.INFO
     }
     for reported in report.findings:
@@ -186,15 +196,15 @@ def _notable_infos(report: Report, node: BoardInfo) -> Iterator[Reported]:
         if (
             rule
             and rule.noted
-            and name not in (*taken, *node.unused)
+            and name not in (*done_layers, *node_info.unused)
             and not why_unverified(report, name)
         ):
-            taken.add(name)
+            done_layers.add(name)
             yield reported
 
 
-def _healthy_layer(node: BoardInfo, name: str, columns: int) -> list[Piece]:
-    for info in node.noted:
+def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]:
+    for info in node_info.noted:
         if layer_of(info) == name:
             text = printable(f"info {info.code} {info.finding.message}")
             return [
@@ -207,7 +217,7 @@ def _healthy_layer(node: BoardInfo, name: str, columns: int) -> list[Piece]:
 def why_unverified(report: Report, name: str) -> str:
     """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
     enough: the live state must be known too."""
-    gaps = [skip for skip in report.skipped if layer_of_code(skip.code) == name]
+    skips = [skip for skip in report.skipped if layer_of_code(skip.code) == name]
     checked = any(layer_of_code(code) == name for code in report.checked)
     unseen = next(
         (entry.why for entry in report.unseen if entry.part in REQUIRED_PARTS.get(name, ())), None
@@ -216,21 +226,23 @@ def why_unverified(report: Report, name: str) -> str:
         why = (
             format_reason(unseen)
             if unseen
-            else next((gap.why for gap in gaps), "no rule was selected")
+            else next((skip.why for skip in skips), "no rule was selected")
         )
         return f"not checked: {why}"
     if unseen is not None:
         return f"configuration checked, live state unavailable: {format_reason(unseen)}"
-    live = next((gap for gap in gaps if gap.code.startswith(RUNTIME_PREFIX)), None)
-    if live and not any(
+    runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
+    if runtime_skip and not any(
         code.startswith(RUNTIME_PREFIX) and layer_of_code(code) == name for code in report.checked
     ):
-        return f"configuration checked, live state unavailable: {live.why}"
-    for gap in gaps:
-        rule = rule_of(gap.code)
-        decisive = rule is not None and rule.within(DECISIVE_RULES) and gap.gap is None
-        if decisive or gap.gap is Missing.NO_ANSWER:
-            return f"not certain: {gap.why}"
+        return f"configuration checked, live state unavailable: {runtime_skip.why}"
+    for skip in skips:
+        rule = rule_of(skip.code)
+        # `Skipped.gap` is None if a check was skipped, which only matters for a decisive rule. It is set if
+        # the rule ran on an incomplete fact, which only matters if something did not answer.
+        decisive = rule is not None and rule.within(DECISIVE_RULES) and skip.gap is None
+        if decisive or skip.gap is Missing.NO_ANSWER:
+            return f"not certain: {skip.why}"
     return ""
 
 
@@ -269,6 +281,7 @@ def _problems(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lin
 def full_cause_lines(causes: Sequence[FoldedCause], columns: int, *, verbose: bool) -> Lines:
     """Yields each cause with its code frame, hints and consequences."""
     for number, cause in enumerate(causes):
+        # The first cause gets a title, and all others share one.
         if number < 2:
             first = "probable cause" if cause.follows else "found"
             yield [("plain", "also found:" if number else f"{first}:")]
@@ -287,8 +300,11 @@ class FoldedCause(NamedTuple):
     """A cause with the findings that it covers, its consequences and its hints."""
 
     shown: ShownFinding
+    """The cause itself, with the findings that it makes redundant."""
     follows: tuple[Reported, ...]
+    """The consequences that are listed below it."""
     leads: tuple[Hint, ...] = ()
+    """The hints at what is behind it."""
 
     @property
     def findings(self) -> tuple[Reported, ...]:
@@ -299,58 +315,67 @@ def fold_causes(causes: Sequence[Cause]) -> list[FoldedCause]:
     """Returns the causes, with each cause that another one covers merged into that one."""
     by_finding = {id(cause.finding): cause for cause in causes}
     return [
-        _with_consequences(shown, by_finding) for shown in fold(cause.finding for cause in causes)
+        _with_consequences(shown_finding, by_finding)
+        for shown_finding in fold(cause.finding for cause in causes)
     ]
 
 
-def _with_consequences(shown: ShownFinding, by_finding: dict[int, Cause]) -> FoldedCause:
-    heads = [
+def _with_consequences(shown_finding: ShownFinding, by_finding: dict[int, Cause]) -> FoldedCause:
+    """Returns a folded finding as a cause, with the consequences and hints of all causes that were folded
+    into it. `by_finding` has each cause under the `id()` of its finding."""
+    causes = [
         by_finding[id(reported)]
-        for reported in (shown.reported, *shown.covered)
+        for reported in (shown_finding.reported, *shown_finding.covered)
         if id(reported) in by_finding
     ]
-    consequences = [follow for head in heads for follow in head.follows]
-    covered = tuple(reported for reported in consequences if covers(shown.reported, reported))
+    consequences = [consequence for cause in causes for consequence in cause.follows]
+    covered = tuple(
+        reported for reported in consequences if covers(shown_finding.reported, reported)
+    )
     uncovered = tuple(reported for reported in consequences if reported not in covered)
-    hints = tuple(dict.fromkeys(lead for head in heads for lead in head.leads))
-    return FoldedCause(shown._replace(covered=(*shown.covered, *covered)), uncovered, hints)
+    hints = tuple(dict.fromkeys(hint for cause in causes for hint in cause.leads))
+    return FoldedCause(
+        shown_finding._replace(covered=(*shown_finding.covered, *covered)), uncovered, hints
+    )
 
 
 def _with_next_step(plan: Plan | None, cause: FoldedCause) -> FoldedCause:
-    shown = cause.shown
-    return cause._replace(shown=shown._replace(reported=with_next_step(plan, shown.reported)))
+    shown_finding = cause.shown
+    return cause._replace(
+        shown=shown_finding._replace(reported=with_next_step(plan, shown_finding.reported))
+    )
 
 
-def short_lines(shown: ShownFinding) -> Lines:
+def short_lines(shown_finding: ShownFinding) -> Lines:
     """Yields the short form of a finding, without a code frame."""
-    details, word = shown.reported.finding, shown.reported.severity.word
+    finding, word = shown_finding.reported.finding, shown_finding.reported.severity.word
     yield [
         HANG,
         (word, word),
         ("plain", " "),
-        ("code", shown.reported.code),
-        ("plain", f" {printable(details.message)}"),
-        ("dim", _location(shown.reported)),
+        ("code", shown_finding.reported.code),
+        ("plain", f" {printable(finding.message)}"),
+        ("dim", _location(shown_finding.reported)),
     ]
-    yield from _reason(shown.reported, "  ")
-    if details.fix:
+    yield from _reason(shown_finding.reported, "  ")
+    if finding.fix:
         yield [
             ("gutter", "  = "),
             ("plain", "fix: "),
             HANG,
-            ("plain", printable(details.fix.title)),
+            ("plain", printable(finding.fix.title)),
         ]
 
 
 def _reason(reported: Reported, indent: str) -> Lines:
     """Yields the scheduler's reason for a stopped resource, which even the short forms show."""
-    details = reported.finding
-    if isinstance(details.data, KeptFromRunning) and details.data.explained:
+    finding = reported.finding
+    if isinstance(finding.data, KeptFromRunning) and finding.data.explained:
         yield [
             ("gutter", f"{indent}= "),
             ("plain", "why: "),
             HANG,
-            ("plain", printable(details.why)),
+            ("plain", printable(finding.why)),
         ]
 
 
@@ -378,42 +403,50 @@ def _consequences(findings: Iterable[Reported]) -> Lines:
 
 
 def _closing_lines(
-    report: Report, node: BoardInfo, shown: Counter[Severity], offered: str, verbose: bool
+    report: Report,
+    node_info: BoardInfo,
+    severity_counts: Counter[Severity],
+    repair_offer: str,
+    verbose: bool,
 ) -> Lines:
-    """Yields the closing lines. The verdict comes last, so that it stays on the screen."""
-    errors, warnings = shown[Severity.ERROR], shown[Severity.WARNING]
-    infos = report.count(Severity.INFO) - len(node.noted)
+    """Yields the closing lines. The verdict comes last, so that it stays on the screen.
+
+    `severity_counts` counts the listed findings, and `repair_offer` is the phrase from
+    `describe_repairs`."""
+    errors, warnings = severity_counts[Severity.ERROR], severity_counts[Severity.WARNING]
+    infos = report.count(Severity.INFO) - len(node_info.noted)
     more = [f"hadoctor rule {report.findings[0].code}"] if errors or warnings else []
     hidden = [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
-    if node.alone and not node.selected and not report.unseen and not errors:
+    if node_info.alone and not node_info.selected and not report.unseen and not errors:
         more.append("--all (the nodes were not compared)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
-    # A node that has lost its corosync.conf is still a cluster node.
-    lost = any(reported.code == "RUN027" for reported in report.findings)
+    # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has
+    # found that the node is a cluster node that has lost the file.
+    conf_is_lost = any(reported.code == "RUN027" for reported in report.findings)
     unseen = list(
         unchecked_sentences(
             entry
             for entry in report.unseen
-            if not lost or entry.part is not ClusterPart.CONFIGURATION
+            if not conf_is_lost or entry.part is not ClusterPart.CONFIGURATION
         )
     )
     counts = (plural(n, word) for n, word in ((errors, "error"), (warnings, "warning")) if n)
     totals = ", ".join(counts)
     if totals:
         yield from ([HANG, ("warning", sentence)] for sentence in unseen)
-        next_step = f"; {offered}" if offered else ""
+        next_step = f"; {repair_offer}" if repair_offer else ""
         yield [HANG, ("error" if errors else "warning", totals), ("plain", next_step)]
         return
-    if report.broken or report.unreadable or node.incomplete:
+    if report.broken or report.unreadable or node_info.incomplete:
         yield [("warning", "no problems found, but not everything could be checked")]
-    elif node.selected:
+    elif node_info.selected:
         yield [("good", "the selected rules found no problems")]
     elif not unseen:
-        yield [HANG, ("good", f"healthy{f': {node.state}' if node.state else ''}")]
+        yield [HANG, ("good", f"healthy{f': {node_info.state}' if node_info.state else ''}")]
     elif any(entry.part is not ClusterPart.CONFIGURATION for entry in report.unseen):
         yield [("warning", "no problems found, but the cluster was not seen completely")]
     for sentence in unseen:
@@ -435,14 +468,15 @@ HINT_LABELS = {
 DIFF_STYLES = {"+": "fixed", "-": "mark"}
 """The styles of the lines of a diff."""
 PROMINENT_LIMITS, COMPACT_LIMITS = (3, 6), (1, 2)
-"""The maximum number of hints of each kind without -v, and of lines for each hint."""
+"""Two limits that apply without -v: the number of hints of each kind, and the number of lines for each
+hint. `hint_lines` chooses between the pairs."""
 
 
-def is_unexplained(cause: Reported) -> bool:
+def is_unexplained(reported: Reported) -> bool:
     """Returns whether the finding is only a symptom, so that the hints are the best explanation
     available."""
-    meaning = causal_role(cause)
-    return bool(meaning.shows) and not meaning.causes
+    role = causal_role(reported)
+    return bool(role.shows) and not role.causes
 
 
 def redact_hint(hint: Hint) -> Hint:
@@ -469,34 +503,36 @@ def style_detail(line: str) -> Piece:
     return DIFF_STYLES.get(line[:1], "dim"), printable(line.expandtabs(4))
 
 
-def hint_lines(cause: Reported, hints: Sequence[Hint], *, verbose: bool) -> Iterator[list[Piece]]:
+def hint_lines(
+    reported: Reported, hints: Sequence[Hint], *, verbose: bool
+) -> Iterator[list[Piece]]:
     """Yields the lines for the hints of a cause. For a symptom each kind of hint gets a title; otherwise
     hints are as short as a `why` line."""
     for kind in dict.fromkeys(hint.kind for hint in hints):
-        prominent = is_unexplained(cause) and kind is not HintKind.ORIGIN
-        many = prominent or kind is HintKind.ORIGIN
+        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN
+        shows_many = prominent or kind is HintKind.ORIGIN
         max_hints, max_lines = (
-            (None, None) if verbose else PROMINENT_LIMITS if many else COMPACT_LIMITS
+            (None, None) if verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
         )
         redacted = [redact_hint(hint) for hint in hints if hint.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{HINT_LABELS[kind]}: ")]
         if prominent:
             yield [("plain", "  "), ("path", HINT_TITLES[kind])]
             label = [("plain", " " * 6)]
-        for number, entry in enumerate(listed := redacted[:max_hints], 1):
-            left = len(redacted) - number if number == len(listed) else 0
-            more = f" (+{left} more with -v)" if left else ""
-            yield [*label, HANG, ("plain", format_hint(entry)), ("dim", more)]
-            yield from _details(entry.details, max_lines)
+        for number, hint in enumerate(visible := redacted[:max_hints], 1):
+            omitted = len(redacted) - number if number == len(visible) else 0
+            more = f" (+{omitted} more with -v)" if omitted else ""
+            yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
+            yield from _details(hint.details, max_lines)
 
 
 def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:
     margin = ("plain", " " * 8)
-    # A line that counts one hidden line would save nothing.
-    listed = details if limit is None or len(details) <= limit + 1 else details[:limit]
-    yield from ([margin, HANG, style_detail(line)] for line in listed)
-    if left := len(details) - len(listed):
-        yield [margin, ("dim", f"(+{left} lines with -v)")]
+    # A single line over the limit is shown, as the note "+1 lines" would take the same room.
+    visible = details if limit is None or len(details) <= limit + 1 else details[:limit]
+    yield from ([margin, HANG, style_detail(line)] for line in visible)
+    if omitted := len(details) - len(visible):
+        yield [margin, ("dim", f"(+{omitted} lines with -v)")]
 
 
 # What `diagnose --fix` could do about the findings: the last line of the board, and the next step
@@ -530,6 +566,7 @@ def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
     """Returns the finding with the most specific advice available: its own fix, a repair or procedure, the
     advice of its rule, or the rule's page."""
     fix, rule = reported.finding.fix, rule_of(reported.code)
+    # A fix whose title is the rule's general advice is not specific to this finding.
     if fix is not None and (rule is None or fix.title != rule.advice):
         return reported
     offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []

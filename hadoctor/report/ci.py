@@ -83,12 +83,17 @@ GITLAB_LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity
 
 
 class _Issue(NamedTuple):
+    """An entry of GitLab's code quality report."""
+
     check: str
+    """The code of the rule, or `gaps.NOT_CHECKED` for an input that could not be checked."""
     description: str
     level: str
     path: str
     line: int = 1
     mark: str = ""
+    """The finding's `fingerprint`, which identifies it across runs. Empty for a check that was not
+    possible."""
 
 
 def render_gitlab(report: Report, stream: TextIO) -> None:
@@ -97,7 +102,7 @@ def render_gitlab(report: Report, stream: TextIO) -> None:
     issues = []
     for issue in _issues(report):
         path = os.path.relpath(issue.path or os.curdir, root)
-        # GitLab shows only one issue per fingerprint.
+        # GitLab shows only one issue per fingerprint, so issues with the same key are numbered.
         key = (path, issue.check, issue.mark)
         seen[key] += 1
         issues.append(
@@ -137,7 +142,8 @@ class _TestCase(NamedTuple):
 
 
 def render_junit(report: Report, stream: TextIO) -> None:
-    # Findings are also in the files next to an input, and in the output of commands.
+    # Each input gets a suite, even without findings. Further suites are added for findings elsewhere: in
+    # the files next to an input, and in the output of commands.
     suites: dict[str, list[_TestCase]] = {item.path: [] for item in report.inputs}
     for case in _cases(report):
         suites.setdefault(case.path, []).append(case)
@@ -159,13 +165,14 @@ def _cases(report: Report) -> Iterator[_TestCase]:
     for gap in gaps(report):
         name = "readable" if gap.check == NOT_CHECKED else gap.check
         yield _TestCase(gap.path, name, "error", gap.text)
-    # GitLab shows only one of the tests with the same name.
+    # GitLab shows only one of the tests with the same name, so repeated names get a number.
     seen: Counter[tuple[str, str]] = Counter()
     for number, reported in enumerate((*report.findings, *report.uncounted_findings)):
         path, (line, column) = reported.finding.at.source.name, reported.finding.at.first
         name = f"{reported.code} {reported.name}, line {line}, column {column}"
         seen[path, name] += 1
         name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
+        # The findings that count come first, and fail. The uncounted ones appear as skipped tests.
         if number < len(report.findings):
             yield _TestCase(path, name, "failure", reported.finding.message, reported)
         else:
@@ -294,7 +301,8 @@ def _message(text: str) -> dict[str, str]:
 
 
 def _uri(path: str) -> str:
-    """Returns the URI of a path. A relative reference must not begin with a slash (section 3.4.3)."""
+    """Returns the URI of a path. An absolute path becomes a `file://` URI, as SARIF does not allow a
+    relative reference to begin with a slash (section 3.4.3)."""
     return ("file://" if path.startswith("/") else "") + quote(path, errors="surrogateescape")
 
 

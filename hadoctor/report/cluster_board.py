@@ -43,7 +43,9 @@ if TYPE_CHECKING:
     from hadoctor.engine import Report
 
 SUMMARY_MAX = 8
+"""The maximum number of causes that `summary` lists."""
 AFFECTED = ("warning", "~")
+"""The style and sign for a node that suffers from a cause elsewhere."""
 UNREACHABLE = ("error", "?")
 LEGEND = {
     BOARD_SIGNS[Severity.ERROR]: "error",
@@ -72,16 +74,18 @@ def document(
     yield from _layers(diagnosis, names, columns)
     yield []
     yield from background
+    # The body leaves out the nodes that could not be checked and their unknown state: `gaps` has the lines
+    # about those.
     shown = report._replace(
         findings=tuple(_with_nodes(reported, names) for reported in report.findings),
         causes=tuple(with_nodes(cause, names, repeats=verbose) for cause in report.causes),
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
-    summary = BoardInfo(
+    board_info = BoardInfo(
         "", describe_state(diagnosis.facts), selected=selected, incomplete=bool(gaps)
     )
-    yield from body(shown, summary._replace(recent=diagnosis.recent), verbose, columns)
+    yield from body(shown, board_info._replace(recent=diagnosis.recent), verbose, columns)
     yield from gaps
     yield from _first_cause(report.causes, names)
 
@@ -89,8 +93,8 @@ def document(
 def summary(diagnosis: Diagnosis) -> Lines:
     """Yields a line for each of the first causes, as an introduction to a repair plan."""
     snapshots = diagnosis.snapshots
-    names = [node.name for node in snapshots.members]
-    names += (node.name for node in snapshots.unreachable)
+    names = [member.name for member in snapshots.members]
+    names += (peer.name for peer in snapshots.unreachable)
     causes = fold(
         with_nodes(cause, names, repeats=False).finding for cause in diagnosis.report.causes
     )
@@ -105,29 +109,32 @@ def summary(diagnosis: Diagnosis) -> Lines:
 
 
 def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
-    """Returns the cause with messages that name the nodes concerned. `names` lists all nodes."""
+    """Returns the cause with messages that name the nodes concerned. `names` lists all nodes. Unless
+    `repeats` is set, a consequence that several nodes have is listed once."""
     follows = cause.follows if repeats else _without_repeats(cause.follows)
     first, *others = (_with_nodes(reported, names) for reported in (cause.finding, *follows))
     return cause._replace(finding=first, follows=tuple(others))
 
 
 def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
+    """Yields the status table, with a row for each layer and a column for each node, and its legend."""
     report, members = diagnosis.report, diagnosis.snapshots.members
     node_reports = {member.name: _report_for_node(report, member) for member in members}
     rows = {}
     for name in LAYERS:
         signs = [_sign(node_reports[member.name], member.name, name) for member in members]
-        gone = [
+        unreachable_signs = [
             _worst_sign(report, peer.name, name) or UNREACHABLE
             for peer in diagnosis.snapshots.unreachable
         ]
         used = [name not in unused_layers(member.facts) for member in members]
+        # A node is not shown as healthy in a layer that it does not have.
         signs = [
             sign if in_use or sign != BOARD_SIGNS[None] else UNKNOWN_SIGN
             for sign, in_use in zip(signs, used, strict=True)
         ]
         if any(used) or set(signs) != {UNKNOWN_SIGN}:
-            rows[name] = signs + gone
+            rows[name] = signs + unreachable_signs
     yield from grid(names, rows, columns)
     legend = [
         f"{sign[1]} {word}"
@@ -144,12 +151,15 @@ def _report_for_node(report: Report, member: Member) -> Report:
     skipped = tuple(skip for skip in report.skipped if skip.input.startswith(prefix))
     return report._replace(
         skipped=skipped,
+        # A skip without a location concerns the whole rule, which then does not count as checked on this
+        # node.
         checked=report.checked - {skip.code for skip in skipped if skip.at is None},
         unseen=tuple(entry for entry in report.unseen if entry.node.startswith(prefix)),
     )
 
 
 def _sign(report: Report, name: str, layer_name: str) -> Piece:
+    """Returns the sign for the node `name` in a layer."""
     findings = [
         reported
         for reported in report.findings
@@ -157,6 +167,8 @@ def _sign(report: Report, name: str, layer_name: str) -> Piece:
     ]
     if worst := _worst_sign(report, name, layer_name):
         return worst
+    # The node has no cause in this layer, but may have a consequence. A finding that only affects it counts
+    # if it is about the running cluster (the codes RUN...).
     if any(
         name in reported.on or (name in reported.affects and reported.code.startswith("RUN"))
         for reported in findings
@@ -172,6 +184,7 @@ def _worst_sign(report: Report, name: str, layer_name: str) -> Piece | None:
         for reported, *_ in report.causes
         if name in reported.on and layer_of(reported) == layer_name
     )
+    # BOARD_SIGNS has no entry for INFO, so the default gives None.
     return BOARD_SIGNS.get(max(severities, default=Severity.INFO))
 
 
@@ -182,9 +195,12 @@ def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
     for reported in findings:
         alike.setdefault((reported.code, reported.finding.about), []).append(reported)
     for first, *others in alike.values():
-        more = [name for other in others for name in other.on]
-        if more and len({*first.on, *more}) == len(first.on) + len(more):
-            yield _with_message(first, f"{first.finding.message} (likewise on {listed(more)})")
+        other_nodes = [name for other in others for name in other.on]
+        # They are merged only if no node occurs twice: two findings on one node are different problems.
+        if other_nodes and len({*first.on, *other_nodes}) == len(first.on) + len(other_nodes):
+            yield _with_message(
+                first, f"{first.finding.message} (likewise on {listed(other_nodes)})"
+            )
         else:
             yield from (first, *others)
 
@@ -203,6 +219,8 @@ def _with_message(reported: Reported, message: str) -> Reported:
 
 
 def _format_nodes(subset: Sequence[str], names: Sequence[str]) -> str:
+    """Returns the nodes of `subset` in words. If they are all or most of `names`, the text says so instead
+    of listing them."""
     others = [name for name in names if name not in subset]
     if not others and len(names) > 1:
         return "all nodes" if len(names) > 2 else "both nodes"
@@ -245,23 +263,28 @@ def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
 # A table of status signs with a column for each node. It fits the terminal even with long names.
 
 MARGIN = LAYER_WIDTH + 2
+"""The number of columns to the left of the signs, for the indented name of a layer."""
 
 
 def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int) -> Lines:
+    """Yields the table. `rows` has the signs of each layer, in the order of `names`. Nodes that do not fit
+    in the width continue in another block below."""
     room = columns - MARGIN
-    heads, key = _column_headings([printable(name) for name in names], room)
+    heads, legend = _column_headings([printable(name) for name in names], room)
     widest = max(map(width, heads))
     cell = widest + (2 if (widest + 2) * len(heads) <= room else 1)
-    step = max(1, room // cell)
-    for start in range(0, len(heads), step):
-        line = "".join(head + " " * (cell - width(head)) for head in heads[start : start + step])
+    nodes_per_block = max(1, room // cell)
+    for start in range(0, len(heads), nodes_per_block):
+        line = "".join(
+            head + " " * (cell - width(head)) for head in heads[start : start + nodes_per_block]
+        )
         yield [("plain", " " * (MARGIN + 1)), ("path", line.rstrip())]
         for title, signs in rows.items():
-            *first, last = signs[start : start + step]
+            *first, last = signs[start : start + nodes_per_block]
             padded = [(style, sign.ljust(cell)) for style, sign in first]
             yield [("plain", f"  {title:<{LAYER_WIDTH}} "), *padded, last]
-    if key:
-        yield [("plain", "  "), HANG, ("dim", key)]
+    if legend:
+        yield [("plain", "  "), HANG, ("dim", legend)]
 
 
 def _common_prefix(names: list[str]) -> str:
@@ -274,11 +297,11 @@ def _column_headings(names: list[str], room: int) -> tuple[list[str], str]:
     the parts in which they differ, or numbers."""
     prefix = _common_prefix(names)
     tails = [name.removeprefix(prefix) for name in names]
-    suffix = _common_prefix([rest[::-1] for rest in tails])[::-1]
-    short = [rest.removesuffix(suffix) for rest in tails]
-    for heads, key in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
+    suffix = _common_prefix([tail[::-1] for tail in tails])[::-1]
+    short = [tail.removesuffix(suffix) for tail in tails]
+    for heads, legend in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
         if all(heads) and (max(map(width, heads)) + 1) * len(heads) <= room:
-            return heads, key
+            return heads, legend
     numbered = {str(number): name for number, name in enumerate(names, 1)}
     return list(numbered), "nodes: " + ", ".join(f"{n}={name}" for n, name in numbered.items())
 
@@ -292,8 +315,8 @@ def describe_state(facts: Facts) -> str:
     quorum = facts.get(QuorumState)
     words = []
     if isinstance(cluster, ClusterState):
-        members = [node for node in cluster.nodes if node.type == "member"]
-        online = sum(node.online for node in members)
+        members = [node_state for node_state in cluster.nodes if node_state.type == "member"]
+        online = sum(node_state.online for node_state in members)
         words.append(f"{online} of {plural(len(members), 'node')} online")
     elif isinstance(running, RunningMap):
         words.append(f"{len(running.joined)} of {plural(len(running.nodes), 'node')} online")
@@ -318,6 +341,7 @@ def unused_layers(facts: Facts) -> tuple[str, ...]:
 # Additions for support bundles: where the facts come from, and the incident in their logs.
 
 FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
+"""The symptoms that a firewall can cause."""
 
 
 def used_origins(diagnosis: Diagnosis) -> list[BundleOrigin]:

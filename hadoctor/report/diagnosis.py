@@ -49,7 +49,7 @@ def render_diagnosis(
     elif snapshots.alone:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
-        node = board.BoardInfo(
+        node_info = board.BoardInfo(
             head,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
@@ -57,7 +57,9 @@ def render_diagnosis(
             plan,
             alone=True,
         )
-        lines = board.document(report, node._replace(recent=diagnosis.recent), verbose, columns)
+        lines = board.document(
+            report, node_info._replace(recent=diagnosis.recent), verbose, columns
+        )
     else:
         from hadoctor.report.cluster_board import document
 
@@ -72,6 +74,8 @@ ONLY_PAST_INCIDENT = "the logs show an incident; the rules found no other proble
 
 
 def describe_recognised(pasted: Pasted) -> str:
+    """Returns a line that names the kinds of output in the pasted text, grouped by the nodes they come
+    from."""
     nodes: dict[str, list[str]] = {}
     for what, node in pasted.recognised:
         nodes.setdefault(what, []).extend(filter(None, [node]))
@@ -95,6 +99,7 @@ def pasted_document(
     yield [HANG, ("path", printable(describe_recognised(pasted)))]
     yield []
     causes = fold_causes([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
+    # The first cause, errors and causes with consequences are shown in full; the others in short form.
     full = [
         cause
         for number, cause in enumerate(causes)
@@ -107,6 +112,8 @@ def pasted_document(
         yield from (line for cause in others for line in short_lines(cause.shown))
         yield []
     infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
+    # An info finding about a stopped resource is shown even without -v, as it says why the resource does
+    # not run.
     stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
     if stopped and not verbose:
         yield from full_entry_lines(list(fold(stopped)), columns)
@@ -182,6 +189,8 @@ def _comparison_heading(comparison: Comparison) -> str:
 
 
 def _saved_at(comparison: Comparison) -> datetime | None:
+    """Returns when the facts were saved, or None if that is unknown (0) or absurd: 2**34 is in the year
+    2514."""
     return (
         datetime.fromtimestamp(comparison.taken, timezone.utc)
         if 0 < comparison.taken < 2**34
@@ -192,8 +201,8 @@ def _saved_at(comparison: Comparison) -> datetime | None:
 def _difference_lines(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
     shown = texts if verbose else texts[:MAX_DIFFERENCES]
     yield from ([("plain", "    "), HANG, ("plain", printable(text))] for text in shown)
-    if left := len(texts) - len(shown):
-        yield [("dim", f"    (+{left} more with -v)")]
+    if omitted := len(texts) - len(shown):
+        yield [("dim", f"    (+{omitted} more with -v)")]
 
 
 def comparison_objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:

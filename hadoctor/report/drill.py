@@ -43,6 +43,8 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield from _leg_lines(f"{node} online again", outcome.back)
         for gap in outcome.gaps:
             if gap.back is not None:
+                # After a comma, `seen_from` remarks on whether the sender held the address on the way into
+                # standby. Only the sender's name is kept here.
                 yield _outage_line(gap, gap.back, gap.seen_from.partition(",")[0])
         for move in outcome.elsewhere:
             previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
@@ -54,13 +56,13 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
     yield [HANG, _verdict(outcome)]
 
 
-def _leg_lines(title: str, leg: DrillPhase) -> Lines:
+def _leg_lines(title: str, phase: DrillPhase) -> Lines:
     """Yields the lines for one half of the drill: going into standby, or coming back online."""
-    yield [("code", title), ("plain", f": settled after {leg.seconds:.1f} s")]
-    for move, seconds in leg.move_times.items():
+    yield [("code", title), ("plain", f": settled after {phase.seconds:.1f} s")]
+    for move, seconds in phase.move_times.items():
         after = "" if seconds is None else f" after {seconds:.1f} s"
         yield [("plain", f"  {_format_move(move)}{after}")]
-    for down in leg.down:
+    for down in phase.down:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
 
 
@@ -129,18 +131,18 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
     }
 
 
-def _leg_object(leg: DrillPhase | None) -> dict[str, Any] | None:
-    if leg is None:
+def _leg_object(phase: DrillPhase | None) -> dict[str, Any] | None:
+    if phase is None:
         return None
-    trips = [
+    moves = [
         {**move._asdict(), "seconds": None if seconds is None else round(seconds, 2)}
-        for move, seconds in leg.move_times.items()
+        for move, seconds in phase.move_times.items()
     ]
     return {
-        "seconds": round(leg.seconds, 2),
-        "moves": trips,
-        "down": [down._asdict() for down in leg.down],
-        "failures": [failure._asdict() for failure in leg.failures],
+        "seconds": round(phase.seconds, 2),
+        "moves": moves,
+        "down": [down._asdict() for down in phase.down],
+        "failures": [failure._asdict() for failure in phase.failures],
     }
 
 

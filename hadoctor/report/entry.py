@@ -30,11 +30,14 @@ if TYPE_CHECKING:
     from hadoctor.source import Span
 
 MANY_NOTES = 2
-"""The number of repetitions of a note from which only its first location is drawn."""
+"""If a finding repeats a note at this many further locations, only the first location is drawn."""
 MAX_TITLE_WORDS = 4
-"""The maximum number of words in a fix title that a corrected line can replace."""
+"""A fix title of up to this many words is left out if the corrected line shows the same; see
+`_shows_title`."""
 MAX_FILES = 3
+"""The maximum number of other files that are named for a finding."""
 MAX_LINES = 30
+"""The maximum number of line numbers in a list."""
 MAX_EDIT_BYTES = 65536
 """The maximum number of bytes that edits may span if their result is to be shown as one line."""
 FIX_OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
@@ -50,19 +53,19 @@ def full_entry_lines(
     marks = [mark for entry in findings for mark in marks_of(entry.reported) if has_lines(mark.at)]
     margin = " " * gutter(marks)
     for number, entry in enumerate(findings):
-        details = entry.reported.finding
-        fixed = corrected_line(details.fix) if details.fix and len(findings) == 1 else ""
+        finding = entry.reported.finding
+        fixed = corrected_line(finding.fix) if finding.fix and len(findings) == 1 else ""
         yield _head(entry.reported, fixable)
         if number == 0 and marks:
             yield from frame(marks, columns, fixed)
         title = (
             ""
-            if details.fix is None or _shows_title(fixed, details.fix.title)
-            else details.fix.title
+            if finding.fix is None or _shows_title(fixed, finding.fix.title)
+            else finding.fix.title
         )
         for word, text in (
             *(("seen", text) for text in cited_outputs(entry.reported)),
-            ("why", details.why),
+            ("why", finding.why),
             ("fix", title),
             ("also", format_covered(entry.covered)),
             ("also in", format_locations(entry.repeats)),
@@ -104,7 +107,8 @@ def has_lines(at: Span) -> bool:
 
 
 def cited_outputs(reported: Reported) -> Iterator[str]:
-    """Yields the command output that a finding cites, each output once and with its notes."""
+    """Yields the command output that a finding cites, once for each note on it. An output without any note
+    is yielded bare."""
     marks = [mark for mark in marks_of(reported) if not has_lines(mark.at)]
     explained = {_output(mark) for mark in marks if mark.text}
     yield from (
@@ -133,10 +137,10 @@ def styled_severity(reported: Reported) -> Piece:
 
 def marks_of(reported: Reported) -> Iterator[FrameMark]:
     """Yields marks for a finding and its notes. A note that is repeated often gets only one mark."""
-    details = reported.finding
-    yield FrameMark(details.at, "", True)
+    finding = reported.finding
+    yield FrameMark(finding.at, "", True)
     alike: dict[tuple[str, str], list[Span]] = {}
-    for note in details.notes:
+    for note in finding.notes:
         alike.setdefault((note.at.source.name, note.text), []).append(note.at)
     for (_, text), (first, *others) in alike.items():
         if len(others) < MANY_NOTES:
@@ -147,29 +151,29 @@ def marks_of(reported: Reported) -> Iterator[FrameMark]:
 
 
 def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
-    details = reported.finding
-    place = printable(details.at.source.name)
-    if has_lines(details.at):
-        place += ":{}:{}".format(*details.at.first)
+    finding = reported.finding
+    place = printable(finding.at.source.name)
+    if has_lines(finding.at):
+        place += ":{}:{}".format(*finding.at.first)
     kind = fix_applicability(reported, fixable)
     option = FIX_OPTIONS.get(kind) if kind else None
     return [
         HANG,
-        *([] if isinstance(details.at.source, Evidence) else [("path", place), ("plain", ": ")]),
+        *([] if isinstance(finding.at.source, Evidence) else [("path", place), ("plain", ": ")]),
         styled_severity(reported),
         ("plain", " "),
         ("code", reported.code),
-        ("plain", f" {printable(details.message)}"),
+        ("plain", f" {printable(finding.message)}"),
         ("dim", f" [{option}]" if option else ""),
     ]
 
 
 def fix_applicability(reported: Reported, fixable: Container[str]) -> Applicability | None:
     """Returns the kind of fix that `check --fix` has for a finding, or None if it has none."""
-    details = reported.finding
-    if details.fix is None or not details.fix.edits or details.at.source.name not in fixable:
+    finding = reported.finding
+    if finding.fix is None or not finding.fix.edits or finding.at.source.name not in fixable:
         return None
-    return details.fix.applicability
+    return finding.fix.applicability
 
 
 def corrected_line(fix: Fix) -> str:
@@ -179,22 +183,24 @@ def corrected_line(fix: Fix) -> str:
     data = fix.edits[0].span.source.data
     # Only the lines around the edits: the file can be very large.
     start = data.rfind(b"\n", 0, min(edit.span.start for edit in fix.edits)) + 1
+    # Without a further newline, `find` gives -1 and the sum is 0: the part then ends with the file.
     end = data.find(b"\n", max(edit.span.end for edit in fix.edits)) + 1 or len(data)
     if end - start > MAX_EDIT_BYTES:
         return ""
-    moved = [
+    shifted_edits = [
         edit._replace(
             span=edit.span._replace(start=edit.span.start - start, end=edit.span.end - start)
         )
         for edit in fix.edits
     ]
-    before, after = data[start:end].split(b"\n"), apply(data[start:end], moved).split(b"\n")
-    first = _count_equal_lines(before, after)
-    last = _count_equal_lines(before[first:][::-1], after[first:][::-1])
-    new = after[first : len(after) - last]
+    before, after = data[start:end].split(b"\n"), apply(data[start:end], shifted_edits).split(b"\n")
+    equal_at_start = _count_equal_lines(before, after)
+    equal_at_end = _count_equal_lines(before[equal_at_start:][::-1], after[equal_at_start:][::-1])
+    new = after[equal_at_start : len(after) - equal_at_end]
     if len(new) != 1 or not new[0].strip():
         return ""
-    # The name of a secret may be in another line, or the fix may have moved it away.
+    # `line_text` recognises a secret by the name before it. That name may be in another line, or the fix
+    # may have moved it away, so the secrets of the original text are masked too.
     near = NearbySecrets((fix.edits[0].span.source.span(start, end),))
     return near.copied(line_text(new[0].rstrip(b"\r")))
 
@@ -208,7 +214,8 @@ def _count_equal_lines(before: Sequence[bytes], after: Sequence[bytes]) -> int:
 
 
 def _shows_title(line: str, title: str) -> bool:
-    """Returns whether a corrected line shows all that a title says, such as `change to 5000`."""
+    """Returns whether a corrected line makes the title of its fix redundant. That is assumed if the title
+    is short and its last word, the new value in `change to 5000`, is in the line."""
     words = title.split()
     return bool(line) and len(words) <= MAX_TITLE_WORDS and words[-1] in line.replace('"', "")
 
@@ -271,8 +278,8 @@ def listing(findings: Sequence[ShownFinding], columns: int) -> Iterator[list[Pie
         by_code.setdefault(entry.reported.code, []).append(entry)
     tables = {name: list(_rows(by_code)) for name, by_code in files.items()}
     gutter = max(len(str(row.finding.at.line)) for rows in tables.values() for row in rows)
-    long = columns and sum(map(len, tables.values())) > LONG_LIST
-    room = columns - gutter - len("    warning  COR001  ") if long else 0
+    is_long = columns and sum(map(len, tables.values())) > LONG_LIST
+    room = columns - gutter - len("    warning  COR001  ") if is_long else 0
     for name, rows in tables.items():
         yield [("path", printable(name))]
         for row in rows:
@@ -283,7 +290,8 @@ def listing(findings: Sequence[ShownFinding], columns: int) -> Iterator[list[Pie
 
 
 def count_unshared(findings: Sequence[ShownFinding]) -> int:
-    """Returns the number of findings before the first one that would share a row with others."""
+    """Returns the number of findings before the first one that would share a row of the compact list with
+    others."""
     rows = [(entry.reported.finding.at.source.name, entry.reported.code) for entry in findings]
     numbers = Counter(rows)
     return next((at for at, row in enumerate(rows) if numbers[row] >= MIN_SHARED_ROW), len(rows))

@@ -36,7 +36,7 @@ class ShownFinding(NamedTuple):
     old: bool = False
     """Whether it shows that the whole file was written for corosync 2."""
     repeats: tuple[Span, ...] = ()
-    """The same finding in other files."""
+    """The locations of the same finding in other files."""
 
     @property
     def file(self) -> str:
@@ -70,10 +70,12 @@ def merge_across_files(shown: Iterable[ShownFinding]) -> tuple[ShownFinding, ...
     result: list[ShownFinding] = []
     firsts: dict[object, int] = {}
     repeats: dict[int, list[Span]] = {}
+    # `firsts` has the index in `result` of the first finding with each key. The findings about an upgrade
+    # count as the same if they are about the same releases.
     for entry in shown:
         code, _, severity, finding, *_ = entry.reported
-        same = code, severity, finding.message, frozenset(other.code for other in entry.covered)
-        key = release_names(entry.reported) if entry.reported.upgrade else same
+        content = code, severity, finding.message, frozenset(other.code for other in entry.covered)
+        key = release_names(entry.reported) if entry.reported.upgrade else content
         first = firsts.setdefault(key, len(result))
         at = _main_location(entry.reported)
         if (
@@ -105,17 +107,17 @@ def _merge_upgrades(findings: Iterable[Reported]) -> Iterator[ShownFinding]:
             (_main_location(reported).source.name, release_names(reported).old), []
         ).append(reported)
     for group in by_file.values():
-        words = release_names(group[0])
+        releases = release_names(group[0])
         blocking = [reported for reported in group if reported.finding.blocks]
         first, *others = blocking or sorted(group, key=lambda reported: -reported.severity)
         verb = "would reject this file" if blocking else "would not work the same"
         finding = Finding(
-            f"{words.new} {verb}: {first.finding.message}",
+            f"{releases.new} {verb}: {first.finding.message}",
             first.finding.at,
             tuple(Note(other.finding.at, other.finding.message) for other in others[:_MAX_NOTES]),
-            why=f"this matters only if the nodes run {words.new}, or are going to",
+            why=f"this matters only if the nodes run {releases.new}, or are going to",
             blocks=first.finding.blocks,
-            fix=guided(f"to see what has to change for {words.new}: {words.details}"),
+            fix=guided(f"to see what has to change for {releases.new}: {releases.details}"),
             data=first.finding.data,
         )
         severity = max(reported.severity for reported in group)
@@ -124,7 +126,8 @@ def _merge_upgrades(findings: Iterable[Reported]) -> Iterator[ShownFinding]:
 
 
 def covers(cover: Reported, other: Reported) -> bool:
-    """Returns whether the first finding says all that the second one does."""
+    """Returns whether `cover` makes `other` redundant: its rule lists the other's code in `covers`, and
+    `other` is neither worse nor about anything more."""
     rule = rule_of(cover.code)
     may_cover = rule is not None and other.within(rule.covers) and _is_no_worse(other, cover)
     return may_cover and _has_no_other_topics(other.finding, cover.finding)
@@ -140,14 +143,15 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
             continue
         if rule.covers not in candidates:
             candidates[rule.covers] = _Candidates(findings, rule.covers)
-        for other in dict.fromkeys(candidates[rule.covers].of(cover)):
+        for covered_index in dict.fromkeys(candidates[rule.covers].of(cover)):
             if (
-                other not in parents
-                and _has_no_other_topics(findings[other].finding, cover.finding)
-                and _is_no_worse(findings[other], cover)
-                and _root(number, parents) != other
+                covered_index not in parents
+                and _has_no_other_topics(findings[covered_index].finding, cover.finding)
+                and _is_no_worse(findings[covered_index], cover)
+                # This rules out a cycle of findings that cover each other.
+                and _root(number, parents) != covered_index
             ):
-                parents[other] = number
+                parents[covered_index] = number
     return parents
 
 
@@ -156,6 +160,7 @@ class _Candidates:
 
     def __init__(self, findings: Sequence[Reported], codes: tuple[str, ...]) -> None:
         self.by_thing: dict[tuple[str, Thing | None], list[int]] = {}
+        """The indexes of the findings by file and topic. The topic None has all findings of the file."""
         for number, reported in enumerate(findings):
             if reported.within(codes):
                 for topic in (None, *(reported.finding.about or (_ANYTHING,))):
@@ -190,18 +195,22 @@ def _is_no_worse(reported: Reported, cover: Reported) -> bool:
     """Returns whether `reported` is no worse than `cover`.
 
     A worse finding must stay visible, and so must a finding of the same rule that has more topics."""
-    blocks = reported.finding.blocks is not None and cover.finding.blocks is None
-    more = reported.code == cover.code and set(reported.finding.about) > set(cover.finding.about)
-    return reported.severity <= cover.severity and not blocks and not more
+    blocks_more = reported.finding.blocks is not None and cover.finding.blocks is None
+    has_more_topics = reported.code == cover.code and set(reported.finding.about) > set(
+        cover.finding.about
+    )
+    return reported.severity <= cover.severity and not blocks_more and not has_more_topics
 
 
 def _root(number: int, parents: dict[int, int]) -> int:
+    """Returns the index of the finding that is shown for this one: the end of its chain in `parents`."""
     while number in parents:
         number = parents[number]
     return number
 
 
 def _merge_obsolete(findings: Iterable[ShownFinding]) -> Iterator[ShownFinding]:
+    """Yields the findings, with those about obsolete settings merged into one for each file and program."""
     shown = tuple(findings)
     groups: dict[tuple[str, str], list[ShownFinding]] = {}
     for entry in shown:
@@ -236,6 +245,8 @@ def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
     )
     first = findings[0]
     text = first.finding.at.source.text
+    # The file counts as written for corosync 2 if it has several settings that corosync 3 dropped, and
+    # nothing that only corosync 3 knows.
     old = (
         program == "corosync"
         and sum(release(setting.since) >= (3,) for setting in settings) > 1
@@ -285,6 +296,8 @@ class ReleaseNames(NamedTuple):
     details: str
     """The option that shows each finding."""
     intended: str = ""
+    """A suffix for the message "is for corosync 2", with the option that checks the file for that
+    release."""
 
 
 _RELEASE_NAMES = {
@@ -304,6 +317,8 @@ def release_names(reported: Reported) -> ReleaseNames:
 
 
 def _program(reported: Reported) -> str:
+    """Returns the program whose older release the finding is about. A finding that has `upgrade` set
+    without naming a program is about corosync."""
     return (
         reported.finding.data.program
         if isinstance(reported.finding.data, ForOlderRelease)
@@ -316,8 +331,9 @@ def mark_upgrades(
 ) -> tuple[Reported, ...]:
     """Returns the findings, with `upgrade` set on those that only apply to newer releases.
 
-    That requires proof that a file in the same folder was written for the older release, and that the user
-    has not chosen a release. `least` is the minimum number of findings worth combining."""
+    A rule marks such a finding with `ForOlderRelease`. The flag is only set if some finding proves that a
+    file in the same folder was written for the older release, and if the user has not chosen a release with
+    --target. A program needs at least `least` such findings, as fewer are not worth combining."""
 
     def key(reported: Reported) -> tuple[str, str]:
         return os.path.dirname(reported.finding.at.source.name), _program(reported)
@@ -330,11 +346,11 @@ def mark_upgrades(
     }
 
     def is_dated(reported: Reported) -> bool:
-        dated = (
+        is_for_older_release = (
             isinstance(reported.finding.data, ForOlderRelease) and reported.severity > Severity.INFO
         )
         chosen = getattr(targets, _program(reported)).origin == "chosen"
-        return reported.upgrade or (dated and key(reported) in proven and not chosen)
+        return reported.upgrade or (is_for_older_release and key(reported) in proven and not chosen)
 
     numbers = Counter(map(_program, filter(is_dated, findings)))
     return tuple(
@@ -351,14 +367,14 @@ def without_dated(
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
     if any. This is used for files whose findings do not count."""
     flagged = mark_upgrades(findings, targets, least=1)
-    dated = [
+    upgrades = [
         reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO
     ]
-    if not dated:
+    if not upgrades:
         return flagged, ""
-    paths = list(dict.fromkeys(printable(reported.finding.at.source.name) for reported in dated))
-    releases = " or ".join(dict.fromkeys(release_names(reported).old for reported in dated))
+    paths = list(dict.fromkeys(printable(reported.finding.at.source.name) for reported in upgrades))
+    releases = " or ".join(dict.fromkeys(release_names(reported).old for reported in upgrades))
     return tuple(reported for reported in flagged if not reported.upgrade), (
         f"written for {releases}: {listed(paths, _MAX_PATHS)};"
-        f" -v shows {plural(len(dated), 'finding')} for newer releases"
+        f" -v shows {plural(len(upgrades), 'finding')} for newer releases"
     )

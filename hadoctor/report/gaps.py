@@ -43,6 +43,7 @@ def gaps(report: Report) -> Iterator[CheckGap]:
 
 
 def cut_off_gaps(report: Report) -> Iterator[CheckGap]:
+    """Yields a gap for each rule that was stopped because it had too many findings to list."""
     for skip in report.cut_off:
         yield CheckGap(skip.input, skip.code, f"{skip.code} was {skip.why}")
 
@@ -69,7 +70,8 @@ def unchecked_by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
     """Yields the sentences about unchecked parts, each prefixed with the name of its node."""
     nodes: dict[str, list[Unseen]] = {}
     for entry in unseen:
-        # Over ssh and in bundles, the origin of the facts is the node itself.
+        # `entry.node` is `<origin of the facts>:<node>`. Over ssh and in bundles the origin is the node
+        # itself, whose name is then shown only once.
         origin, _, name = entry.node.rpartition(":")
         nodes.setdefault(name if origin == name else entry.node, []).append(entry)
     for name, parts in nodes.items():

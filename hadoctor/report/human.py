@@ -61,11 +61,11 @@ def render(
     full: bool = False,
 ) -> None:
     """Writes the report. `DisplayOptions` explains `verbose`, `infos` and `full`."""
-    view = DisplayOptions(infos, verbose, full, columns_of(stream))
-    write_terminal(document(report, view), stream, color=color)
+    options = DisplayOptions(infos, verbose, full, columns_of(stream))
+    write_terminal(document(report, options), stream, color=color)
 
 
-def document(report: Report, view: DisplayOptions) -> Iterator[list[Piece]]:
+def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     for item in report.unreadable:
         yield [
             HANG,
@@ -74,20 +74,20 @@ def document(report: Report, view: DisplayOptions) -> Iterator[list[Piece]]:
             ("error", "not checked"),
             ("plain", f": {printable(item.error)}"),
         ]
-    infos = view.infos or view.verbose or view.full
+    infos = options.infos or options.verbose or options.full
     causes, remaining = (
-        _current_causes(report, view) if report.causes and not view.full else ([], None)
+        _current_causes(report, options) if report.causes and not options.full else ([], None)
     )
     findings = report.findings if remaining is None else remaining
-    uncounted, dated = report.uncounted_findings, ""
+    uncounted, older_release_line = report.uncounted_findings, ""
     if report.searched and not infos:
         from hadoctor.report.fold import mark_upgrades, without_dated
 
         findings = mark_upgrades(findings, report.targets, least=2)
-        uncounted, dated = without_dated(uncounted, report.targets)
-    folded = _fold_unless_full(findings, view)
+        uncounted, older_release_line = without_dated(uncounted, report.targets)
+    folded = _fold_unless_full(findings, options)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
-    if not (view.full and report.causes):
+    if not (options.full and report.causes):
         shown.sort(key=_severity_key)
     current_entries = [
         entry for cause in causes for entry in (cause.shown, *map(ShownFinding, cause.follows))
@@ -96,26 +96,36 @@ def document(report: Report, view: DisplayOptions) -> Iterator[list[Piece]]:
     if causes:
         from hadoctor.report.board import full_cause_lines
 
-        yield from full_cause_lines(causes, view.columns, verbose=view.verbose)
+        yield from full_cause_lines(causes, options.columns, verbose=options.verbose)
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
-    merge = merge_across_files if report.searched and not view.full else tuple
-    counting = merge(shown)
-    framed = len(shown) if view.full else _count_full_entries(counting, view.columns, fixable)
-    yield from _finding_lines(counting, framed, view.columns, fixable)
-    uncounted_entries = _fold_unless_full(uncounted, view)
-    visible = sorted(
+    # `tuple` leaves the findings as they are.
+    merge = merge_across_files if report.searched and not options.full else tuple
+    counted_entries = merge(shown)
+    counted_in_full = (
+        len(shown)
+        if options.full
+        else _count_full_entries(counted_entries, options.columns, fixable)
+    )
+    yield from _finding_lines(counted_entries, counted_in_full, options.columns, fixable)
+    uncounted_entries = _fold_unless_full(uncounted, options)
+    visible_uncounted = sorted(
         (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
     )
-    others = merge(visible)
-    drawn = (
-        len(visible) if view.full else 0 if shown else _count_full_entries(others, view.columns, ())
+    merged_uncounted = merge(visible_uncounted)
+    # Without --full, findings that do not count are only shown in full if there are no others.
+    uncounted_in_full = (
+        len(visible_uncounted)
+        if options.full
+        else 0
+        if shown
+        else _count_full_entries(merged_uncounted, options.columns, ())
     )
-    if visible:
+    if visible_uncounted:
         yield [("warning", "these findings do not count:")]
-        yield from _finding_lines(others, drawn, view.columns, ())
-    if dated:
-        yield [HANG, ("plain", dated)]
+        yield from _finding_lines(merged_uncounted, uncounted_in_full, options.columns, ())
+    if older_release_line:
+        yield [HANG, ("plain", older_release_line)]
     for broken in report.broken:
         yield [
             HANG,
@@ -129,36 +139,36 @@ def document(report: Report, view: DisplayOptions) -> Iterator[list[Piece]]:
     if report.unread:
         from hadoctor.report.gaps import unread_lines
 
-        for line in unread_lines(report.unread, verbose=view.verbose):
+        for line in unread_lines(report.unread, verbose=options.verbose):
             yield [HANG, ("plain", line)]
-    if view.verbose:
+    if options.verbose:
         yield from skipped_lines(report)
-    chosen = report.upgrade or report.targets.corosync.origin == "chosen"
-    if not chosen and any(entry.old for entry in folded):
+    has_chosen_release = report.upgrade or report.targets.corosync.origin == "chosen"
+    if not has_chosen_release and any(entry.old for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    in_list = framed < len(counting) or drawn < len(others)
+    in_list = counted_in_full < len(counted_entries) or uncounted_in_full < len(merged_uncounted)
     yield from summary(
         report,
         current_entries + shown,
         hidden,
-        visible,
+        visible_uncounted,
         listed=in_list,
-        dated=bool(dated),
-        verbose=view.verbose,
+        dated=bool(older_release_line),
+        verbose=options.verbose,
     )
     if report.verdicts is not None:
-        yield from verdict_lines(report.verdicts, view.verbose)
+        yield from verdict_lines(report.verdicts, options.verbose)
 
 
 def _fold_unless_full(
-    findings: Sequence[Reported], view: DisplayOptions
+    findings: Sequence[Reported], options: DisplayOptions
 ) -> tuple[ShownFinding, ...]:
-    return tuple(map(ShownFinding, findings)) if view.full else fold(findings)
+    return tuple(map(ShownFinding, findings)) if options.full else fold(findings)
 
 
 def _current_causes(
-    report: Report, view: DisplayOptions
+    report: Report, options: DisplayOptions
 ) -> tuple[list[FoldedCause], list[Reported]]:
     """Returns the current problems of saved nodes, as `diagnose` shows them, and all other findings."""
     from hadoctor.diagnosis.graph import is_current_problem
@@ -167,7 +177,7 @@ def _current_causes(
 
     active = [cause for cause in report.causes if is_current_problem(cause.findings)]
     active_ids = {id(reported) for cause in active for reported in cause.findings}
-    causes = fold_causes([with_nodes(cause, (), repeats=view.verbose) for cause in active])
+    causes = fold_causes([with_nodes(cause, (), repeats=options.verbose) for cause in active])
     return causes, [reported for reported in report.findings if id(reported) not in active_ids]
 
 
@@ -186,42 +196,43 @@ def _severity_key(entry: ShownFinding) -> tuple[bool, int]:
 
 def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[list[Piece]]:
     """Yields the files that a program rejects or does not start with, and the lines to look at."""
-    # Of several configurations in a file, the first is the one that the file is about.
+    # A file with several configurations occurs several times in `inputs`. Reversing them lets the kind of
+    # the first one win, which is the one that the file is about.
     kinds = {item.path: item.kind for item in reversed(report.inputs)}
     lines: dict[tuple[str, str], list[int]] = {}
-    old: dict[ReleaseNames, dict[str, None]] = {}
+    old_files: dict[ReleaseNames, dict[str, None]] = {}
     for entry in shown:
         at = entry.reported.finding.at
         if entry.reported.upgrade:
             from hadoctor.report.fold import release_names
 
-            old.setdefault(release_names(entry.reported), {})[at.source.name] = None
+            old_files.setdefault(release_names(entry.reported), {})[at.source.name] = None
         elif entry.reported.finding.blocks and not entry.reported.guessed:
-            of_conf = any(
+            is_corosync_rule = any(
                 rule_file.code == entry.reported.code and rule_file.scope == COROSYNC
                 for rule_file in rule_files()
             )
-            kind = CONF if of_conf else kinds.get(at.source.name, "")
+            kind = CONF if is_corosync_rule else kinds.get(at.source.name, "")
             phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
             lines.setdefault((at.source.name, phrase), []).append(at.line)
-    for words, paths in old.items():
+    for releases, paths in old_files.items():
         names = (
             "this file"
             if len(kinds) == 1
             else listed(list(map(printable, paths)), MAX_REJECTED_FILES)
         )
-        phrase = (
-            f"{names} {'is' if len(paths) == 1 else 'are'} for {words.old}, not {words.new[-1]}"
-        )
-        yield [HANG, ("warning", phrase), ("plain", words.intended)]
+        # The last character of `new` is its major version: "is for corosync 2, not 3".
+        phrase = f"{names} {'is' if len(paths) == 1 else 'are'} for {releases.old}, not {releases.new[-1]}"
+        yield [HANG, ("warning", phrase), ("plain", releases.intended)]
     more = len(lines) - MAX_REJECTED_FILES
+    # A single file over the limit is named, as counting it would take a line too.
     named = MAX_REJECTED_FILES if more > 1 else len(lines)
     for (name, phrase), numbers in list(lines.items())[:named]:
         file = "this file" if len(kinds) == 1 else printable(name)
         yield [HANG, ("error", f"{phrase} {file}"), ("plain", f": {line_numbers(numbers)}")]
     if more > 1:
         yield [("error", f"{more} more files are rejected")]
-    if lines or old:
+    if lines or old_files:
         yield []
 
 
@@ -234,8 +245,10 @@ def _count_full_entries(
     from hadoctor.report.terminal import wrapped
 
     minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:MIN_BLOCKING_SHOWN])
-    # In full a finding takes at least three lines, in the list one.
+    # In full a finding takes at least three lines, and in the list one. So each finding in full costs at
+    # least two lines more than the `len(shown)` of a pure list.
     maximum = min(len(shown), (FINDING_LINES - len(shown)) // 2)
+    # This tries all findings in full, then fewer and fewer, until the lines fit.
     for number in (len(shown), *range(min(count_unshared(shown), len(shown) - 1), minimum, -1)):
         if number <= maximum:
             lines = wrapped(_finding_lines(shown, number, columns, fixable), columns)
@@ -245,13 +258,13 @@ def _count_full_entries(
 
 
 def _finding_lines(
-    shown: Sequence[ShownFinding], framed: int, columns: int, fixable: Container[str]
+    shown: Sequence[ShownFinding], full_count: int, columns: int, fixable: Container[str]
 ) -> Iterator[list[Piece]]:
-    yield from _full_entries(shown[:framed], columns, fixable)
-    if framed < len(shown):
+    yield from _full_entries(shown[:full_count], columns, fixable)
+    if full_count < len(shown):
         from hadoctor.report.entry import listing
 
-        yield from listing(shown[framed:], columns)
+        yield from listing(shown[full_count:], columns)
 
 
 def _full_entries(
@@ -323,6 +336,7 @@ def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
 
 
 def outcome(loss: Loss) -> Piece:
+    """Returns the styled result of losing a node, in a few words."""
     if loss.survived:
         return "good", "survives"
     if not loss.running:
@@ -331,6 +345,7 @@ def outcome(loss: Loss) -> Piece:
 
 
 def destinations(moves: tuple[Move, ...], limit: int) -> str:
+    """Returns a suffix that says where the resources move, such as `; web, db to beta`."""
     by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
     for move in moves:
         by_target.setdefault((move.to, move.promoted), []).append(move.resource)

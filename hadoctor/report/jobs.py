@@ -28,8 +28,9 @@ from hadoctor.report.text import HANG, Piece, difference, plural, printable
 
 
 def choice_lines(planned: RepairPlan) -> Lines:
-    """Yields which version of each file is chosen, unless a rollout settles that. The transfers are shown
-    with the jobs."""
+    """Yields, for each file that differs between nodes, which version is chosen and why. A file is left out
+    if a job already cures the finding about it. The transfers are left out too, as `jobs_document` shows
+    them."""
     settled = {symptom.code for job in planned.jobs for symptom in job.cures}
     for proposal in planned.proposals:
         if proposal.code not in settled:
@@ -60,7 +61,8 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
 
 
 def postponed_codes(planned: RepairPlan) -> str:
-    """Returns the codes for --select, as procedures that can wait are only planned on request."""
+    """Returns the codes of the findings whose procedures can wait, as a value for --select. Such procedures
+    are only planned if the user selects them."""
     procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
     later = (procedure for procedure in procedures if procedure.turn is Urgency.LATER)
     return ",".join(dict.fromkeys(cure.code for procedure in later for cure in procedure.cures))
@@ -232,6 +234,8 @@ def _colored_changes(transfer: Transfer) -> Lines:
 
 
 def changes(transfer: Transfer) -> list[str]:
+    """Returns what a transfer changes: a diff, or only the sizes if the new content is not known, as for a
+    key."""
     order = transfer.order
     old = printable(f"{transfer.node}:{order.path}")
     new = printable(f"{order.origin.node}:{order.origin.path}")

@@ -46,7 +46,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
                 {
                     "program": program,
                     "release": target.words,
-                    # The schema has a closed list of origins.
+                    # The schema allows only a fixed list of origins, and "file" is not among them.
                     "origin": "default" if target.origin == "file" else target.origin,
                     "treated_as": None if target.known else dotted(target.release),
                 }
@@ -106,6 +106,7 @@ def _upgrade_field(report: Report) -> dict[str, Any]:
 
 
 def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
+    """Returns the fields that say what a diagnosis was made from: pasted text, or support bundles."""
     if diagnosis is None:
         return {}
     if pasted := diagnosis.snapshots.pasted:
@@ -339,8 +340,10 @@ class JsonLinesWriter:
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self._early: set[Hashable] = set()
+        """The keys of the findings that `early` has written."""
 
     def early(self, findings: list[Reported]) -> None:
+        """Writes findings while the run is still going on."""
         self._findings(findings)
         self._early.update(map(duplicate_key, findings))
 

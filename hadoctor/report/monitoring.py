@@ -39,11 +39,13 @@ def state(report: Report) -> PluginState:
 
 def render_nagios(report: Report, stream: TextIO) -> None:
     status = state(report)
+    # The performance data has the form `label=value;warning;critical;minimum`.
     data = " ".join(f"{level.word}s={report.count(level)};;;0" for level in reversed(Severity))
     stream.write(f"{line(status, _text(report, status))} | {data}\n")
 
 
 def line(status: PluginState, text: str) -> str:
+    """Returns the status line. A `|` in the text is replaced, as it would begin the performance data."""
     return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:MAX_MESSAGE_LENGTH]}"
 
 

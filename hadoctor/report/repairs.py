@@ -177,10 +177,11 @@ def command_line(words: Argv) -> str:
 
 
 def _mask_secrets(text: str) -> str:
-    """Returns the text with secrets masked.
+    """Returns the text with secrets masked, but with its quotes and the start of a shell comment kept.
 
-    Quotes and the start of a comment are kept: a name can be made to look like a secret, and without them
-    the shell would run the rest of it."""
+    `mask_secrets` can take a name in a command for a secret, and put stars over the closing quote or the
+    `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was meant
+    to be quoted or a comment."""
     data = text.encode("utf-8", "surrogateescape")
     shown = bytearray(mask_secrets(data))
     for kept in re.finditer(rb"""['"]|    # """, data):
@@ -240,8 +241,11 @@ _CHECKS = {
 
 
 class StepText(NamedTuple):
+    """The description of one step of a rollout."""
+
     text: str
     difference: Sequence[str] = ()
+    """The lines of the diff, if the step changes a file."""
 
 
 def rollout_document(rollout: Rollout) -> Lines:

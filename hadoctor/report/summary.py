@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 _MAX_NAMES = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
 _NOTATIONS = {"crm": "crm text", "cib": "CIB XML", "pcs": "pcs commands"}
+"""The names under which the summary lists the notations."""
+# The words before a release that say where it comes from, by `Target.origin`.
 _ORIGINS = {
     "cib": "the CIB's ",
     "file": "the file's ",
@@ -40,8 +42,9 @@ def summary(
 ) -> Iterator[list[Piece]]:
     """Yields the summary.
 
-    `hidden` is the number of info findings that are not in `shown`. `listed` says whether some findings got
-    only one line, and `dated` whether `uncounted` lacks the findings for newer releases."""
+    `shown` and `uncounted` are the displayed findings that count and that do not count. `hidden` is the
+    number of info findings that are not in `shown`. `listed` says whether some findings got only one line,
+    and `dated` whether `fold.omit_upgrade_findings` has removed findings from `uncounted`."""
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:
@@ -99,12 +102,14 @@ def _uncounted_line(report: Report, shown: Sequence[ShownFinding], *, dated: boo
             ("plain", f"not counted: no other errors or warnings in {_describe_inputs(report)}")
         ]
     hidden = sum(reported.severity is Severity.INFO for reported in report.findings)
+    # The last piece names the target releases, which this line leaves out.
     *counts, _target = _counts(report._replace(clusters=()), shown, hidden)
     how = "; to make them count, name the file or use --count all" if shown else ""
     return [("plain", "not counted: "), *counts, ("plain", how)]
 
 
 def failed_actions(report: Report) -> Iterator[str]:
+    """Yields a line for each CIB file whose status section has failed actions."""
     by_file: dict[str, dict[str, list[str]]] = {}
     for path, action in report.failed_actions:
         by_file.setdefault(path, {}).setdefault(action.resource, []).append(
@@ -164,8 +169,11 @@ def _describe_inputs(report: Report) -> str:
 
 def fixable_files(report: Report) -> frozenset[str]:
     """Returns the files that `check --fix` can change, which excludes files saved from a node."""
-    nodes = tuple(i.path.rpartition(":")[0] + ":" for i in report.inputs if i.kind == "node")
-    return frozenset(i.path for i in report.inputs if not i.path.startswith(nodes))
+    # A node's path is `<saved facts>:<node>`, and the paths of its files have the same prefix.
+    node_prefixes = tuple(
+        i.path.rpartition(":")[0] + ":" for i in report.inputs if i.kind == "node"
+    )
+    return frozenset(i.path for i in report.inputs if not i.path.startswith(node_prefixes))
 
 
 def _describe_fixes(shown: Sequence[ShownFinding], fixable: frozenset[str]) -> str:

@@ -44,6 +44,7 @@ def _fit_to_width(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[P
 
 def page_width() -> int:
     """Returns the width for a report that is read in a pager or a ticket; 0 means no limit."""
+    # The cut keeps an absurdly long number away from `int`.
     setting = os.environ.get("HADOCTOR_WIDTH", "")[:9]
     return int(setting) if setting.isascii() and setting.isdecimal() else PAGE_WIDTH
 
@@ -70,11 +71,13 @@ def supports_unicode(stream: TextIO) -> bool:
 
 
 def _is_plain_locale() -> bool:
-    """Returns whether the user has chosen a locale without UTF-8. Python writes UTF-8 there all the same,
-    and sets LC_CTYPE to C.UTF-8 for that."""
-    kind = os.environ.get("LC_CTYPE", "")
-    kinds = (os.environ.get("LC_ALL"), kind.replace("C.UTF-8", ""), os.environ.get("LANG"))
-    return next(filter(None, kinds), "") in ("C", "POSIX")
+    """Returns whether the user has chosen the locale C or POSIX, which has no UTF-8.
+
+    The encoding of the stream does not show that: Python switches to UTF-8 in these locales, and sets
+    LC_CTYPE to C.UTF-8. So that value is ignored, and the first of the variables that is set decides."""
+    ctype = os.environ.get("LC_CTYPE", "")
+    locales = (os.environ.get("LC_ALL"), ctype.replace("C.UTF-8", ""), os.environ.get("LANG"))
+    return next(filter(None, locales), "") in ("C", "POSIX")
 
 
 def in_ascii(line: list[Piece]) -> list[Piece]:
@@ -120,6 +123,7 @@ def _colorize(style: str, text: str, links: bool) -> str:
         return text
     painted = f"\x1b[{STYLES[style]}m{text}\x1b[0m"
     page = _rule_url(text.strip()) if links and style == "code" else ""
+    # OSC 8 is the escape sequence for a hyperlink.
     return f"\x1b]8;;{page}\x1b\\{painted}\x1b]8;;\x1b\\" if page else painted
 
 
@@ -157,19 +161,22 @@ def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     text = "".join(text for _, text in pieces)
     row = [*line[:at], ("plain", " " * (len(text) - len(text.lstrip(" "))))]
     used = sum(width(text) for _, text in row)
+    # Continuation lines are aligned with the text if it begins in the first two fifths of the width.
     margin = used if 0 < used < columns * 2 // 5 else FALLBACK_INDENT
-    begun = continued = False
+    # `has_text` says whether the current row has a word yet, and `in_command` whether it ends inside a
+    # command.
+    has_text = in_command = False
     for (start, end), continues in _unbreakable_parts(text, columns - margin):
         length = width(text[start:end])
-        if begun and used + 1 + length + continues * len(CONTINUED) > columns:
-            yield [*row, ("plain", CONTINUED * continued)]
-            row, used, begun = [("plain", " " * margin)], margin, False
-        if begun:
+        if has_text and used + 1 + length + continues * len(CONTINUED) > columns:
+            yield [*row, ("plain", CONTINUED * in_command)]
+            row, used, has_text = [("plain", " " * margin)], margin, False
+        if has_text:
             row.append(("plain", " "))
             used += 1
         row += _slice_pieces(pieces, start, end)
         used += length
-        begun, continued = True, continues
+        has_text, in_command = True, continues
     yield row
 
 
@@ -191,8 +198,11 @@ def _unbreakable_parts(text: str, room: int) -> Iterator[tuple[TextRange, bool]]
 
 
 def _command_words(text: str, start: int, program: int) -> list[TextRange]:
-    """Returns the ranges of a command's words, including adjacent punctuation. The command ends where the
-    sentence resumes."""
+    """Returns the ranges of a command's words, including adjacent punctuation.
+
+    `program` is the offset of the program's name, and `start` that of the word that contains it, which may
+    begin with a quote or parenthesis. The command ends at the matching closing character, before a word in
+    parentheses, or after a word that ends with punctuation."""
     closing = {"'": "'", "(": ")"}.get(text[start], "")
     end = text.find(closing, program) if closing else -1
     words = []

@@ -113,26 +113,27 @@ def _file_lines(marks: list[FrameMark], digits: int, room: int) -> Iterator[list
     lines: dict[int, list[FrameMark]] = {}
     for mark in sorted(marks, key=lambda mark: (mark.at.start, not mark.main)):
         lines.setdefault(mark.at.line, []).append(mark)
-    before = 0
+    previous_line = 0
     for line, line_marks in lines.items():
-        if before and line > before + 1:
+        if previous_line and line > previous_line + 1:
             yield [("gutter", " " * digits + " …")]
-        before = line
+        previous_line = line
         yield from _marked_line(line, line_marks, digits, room)
 
 
 def _marked_line(
     line: int, marks: list[FrameMark], digits: int, room: int
 ) -> Iterator[list[Piece]]:
+    """Yields a source line, and below it the rows that underline its marks."""
     source = marks[0].at.source
     start = source.line_starts[line - 1]
     data = source.masked(start, start + len(source.line_bytes(line)))
     places = [(mark.at.start - start, min(mark.at.end - start, len(data))) for mark in marks]
     begin, end = _visible_range(data, min(places)[0], max(end for _, end in places), room)
-    left_out, data, right_out = data[:begin], data[begin:end], data[end:]
-    text = (ELLIPSIS if left_out else "") + _to_printable(data) + (ELLIPSIS if right_out else "")
+    cut_before, data, cut_after = data[:begin], data[begin:end], data[end:]
+    text = (ELLIPSIS if cut_before else "") + _to_printable(data) + (ELLIPSIS if cut_after else "")
     yield [("gutter", f"{line:>{digits}} │ "), ("source", text)]
-    shift = len(ELLIPSIS) if left_out else 0
+    shift = len(ELLIPSIS) if cut_before else 0
     row: list[Piece] = []
     used = 0
     for number, (mark, place) in enumerate(zip(marks, places, strict=True)):
@@ -141,6 +142,7 @@ def _marked_line(
         first = max(0, place[0] - begin)
         last = max(first, min(place[1] - begin, len(data)))
         left = shift + width(_to_printable(data[:first]))
+        # A mark needs a new row if it would touch the previous one, or if that one has a note after it.
         if row and (left <= used or HANG in row):
             yield row
             row = []
@@ -172,6 +174,7 @@ def _visible_range(data: bytes, first: int, last: int, room: int) -> tuple[int, 
     which are between `first` and `last`."""
     if width(_to_printable(data)) <= room:
         return 0, len(data)
+    # If the marks end beyond the width, the part begins a third of the width before the first one.
     begin = max(0, first - room // 3) if last > room - len(ELLIPSIS) else 0
     room -= len(ELLIPSIS) * (2 if begin else 1)
     end = begin + room
@@ -189,7 +192,8 @@ def _to_printable(data: bytes) -> str:
 
 def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
     """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
-    # A tab does no harm, and files are indented by them.
+    # Tabs are not escaped: they do no harm, and `patch` needs them to match lines that are indented with
+    # tabs.
     return [
         "\t".join(map(printable, line.split("\t")))
         for line in fix.masked_diff(before, after, old, new)
@@ -216,6 +220,8 @@ _AMBIGUOUS_PROGRAMS = (
 )
 """Patterns for programs whose names also occur in ordinary sentences, so that the next word decides."""
 PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGRAMS))})(?= )"
+"""Matches the name of a program at the start of a command. `terminal` uses it to keep commands in one
+piece."""
 
 
 # The URL of a rule's documentation.
@@ -230,6 +236,7 @@ def page_url(code: str, host: str = "") -> str:
 
     The result is empty if neither exists. `host` goes into the URL of a local file."""
     source = next((file.path for file in rule_files() if file.code == code), "")
+    # Only the built-in rules have pages.
     if not source.startswith(tuple(rules.__path__)):
         return ""
     page = f"rules/{code}.html"

@@ -32,20 +32,25 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
 
 
 def lines(answer: WhyAnswer) -> Iterator[Line]:
+    """Yields the answer for the terminal: the state, each claim with its reasons and remedies, and the
+    notes."""
     style = "good" if answer.well else "error"
     repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:
         yield from (_line(0, f"assumed: {'; '.join(answer.assumed)}", "warning"), [])
     if not repeats_claim:
         yield _line(0, answer.text, style if answer.well or not answer.topics else "plain")
-    for number, topic in enumerate(answer.topics):
+    for number, explained_claim in enumerate(answer.topics):
+        # An empty line separates the claim from whatever was written before it.
         yield from [[]] * bool(number or not repeats_claim)
-        yield from _topic_lines(topic, "code" if answer.well else style, answer.scheduler)
+        yield from _topic_lines(explained_claim, "code" if answer.well else style, answer.scheduler)
     yield from [[]] * bool(answer.notes)
     yield from (_line(0, note) for note in answer.notes)
 
 
 def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
+    """Yields the last incident that concerned the resource or node. `alone` says that there is no answer
+    about the present state, so that the incident is shown in full."""
     from hadoctor.report.history import terminal, words
 
     history, incident, _ = past
@@ -64,8 +69,8 @@ def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
         yield from terminal.short_incident(incident, history)
 
 
-def _topic_lines(topic: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
-    claim, explanation = topic
+def _topic_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
+    claim, explanation = explained_claim
     reasons = explanation.reasons
     if not reasons:
         yield _line(0, f"{claim}; no reason found", style)
@@ -84,20 +89,22 @@ def _topic_lines(topic: ExplainedClaim, style: str, scheduler: str) -> Iterator[
 
 
 def _reason_lines(
-    prefix: str, summary: str, facts: tuple[Fact, ...], style: str, indent: int
+    prefix: str, summary: str, factors: tuple[Fact, ...], style: str, indent: int
 ) -> Iterator[Line]:
-    alone = [fact.text for fact in facts] == [summary]
+    """Yields a reason: `prefix` and `summary` as a sentence, then each factor with its details."""
+    summary_is_only_factor = [factor.text for factor in factors] == [summary]
     subject = prefix.partition(" ")[0]
+    # This avoids "'web' is stopped because 'web' ...".
     if summary.startswith(f"{subject} "):
         summary = "it" + summary.removeprefix(subject)
-    if alone:
-        yield _line(0, prefix + summary, style, facts[0].at)
-        yield from (_line(indent, detail) for detail in facts[0].details)
+    if summary_is_only_factor:
+        yield _line(0, prefix + summary, style, factors[0].at)
+        yield from (_line(indent, detail) for detail in factors[0].details)
         return
     yield _line(0, prefix + summary, style)
-    for fact in facts:
-        yield _line(indent, fact.text, at=fact.at)
-        yield from (_line(indent + 4, detail) for detail in fact.details)
+    for factor in factors:
+        yield _line(indent, factor.text, at=factor.at)
+        yield from (_line(indent + 4, detail) for detail in factor.details)
 
 
 def _remedy_lines(explanation: GoalExplanation, scheduler: str) -> Iterator[Line]:
@@ -147,12 +154,13 @@ def write_json(
     stream.write(json.dumps(document, indent=2) + "\n")
 
 
-def _topic_data(topic: ExplainedClaim) -> dict[str, Any]:
-    goal, _, reasons, remedies, limit = topic.explanation
+def _topic_data(explained_claim: ExplainedClaim) -> dict[str, Any]:
+    goal, _, reasons, remedies, limit = explained_claim.explanation
     return {
-        "claim": topic.claim,
+        "claim": explained_claim.claim,
         "goal": {**goal._asdict(), "aim": goal.aim.value},
         "reasons": [
+            # The JSON key for the factors is "facts".
             {"summary": reason.summary, "facts": [*map(_fact_data, reason.facts)]}
             for reason in reasons
         ],
@@ -164,6 +172,6 @@ def _topic_data(topic: ExplainedClaim) -> dict[str, Any]:
     }
 
 
-def _fact_data(fact: Fact) -> dict[str, Any]:
-    at = fact.at and {"path": fact.at.source.name, "line": fact.at.line}
-    return {**fact._asdict(), "kind": fact.kind.name.lower().replace("_", "-"), "at": at}
+def _fact_data(factor: Fact) -> dict[str, Any]:
+    at = factor.at and {"path": factor.at.source.name, "line": factor.at.line}
+    return {**factor._asdict(), "kind": factor.kind.name.lower().replace("_", "-"), "at": at}

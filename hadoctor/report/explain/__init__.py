@@ -53,6 +53,8 @@ def suggest_word(word: str) -> str | None:
 KEY_WIDTH = 27
 """The width of the key column on the page of a section. A few keys are longer."""
 _PATH_INDEX = re.compile(r"\.\d+(?=\.|$)")
+"""Matches the number of a node or link in a path, such as the `.0` in `nodelist.node.0.name`."""
+# The paths of all sections: every proper prefix of an option's path.
 _SECTIONS = tuple(
     dict.fromkeys(
         ".".join(parts[:depth])
@@ -142,11 +144,11 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
 def _describe_values(row: Option) -> str:
     if row.words:
         words = ", ".join(row.words)
-        bad = {
+        other_values = {
             "load": "anything else is refused",
             "start": "with anything else the daemon does not start",
         }
-        return f"{words} ({bad.get(row.refused_at, 'anything else silently means the default')})"
+        return f"{words} ({other_values.get(row.refused_at, 'anything else silently means the default')})"
     bounds = row.kind.bounds
     if bounds is None:
         names = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
@@ -158,6 +160,7 @@ def _describe_values(row: Option) -> str:
 
 # The page of an option of Pacemaker: `stonith-enabled`, `meta.target-role`, `op.timeout`.
 
+# The places of options, by the word before the dot in a path such as `meta.target-role`.
 _PLACES = {place.value: place for place in Place} | {
     "rsc_defaults": Place.RESOURCE,
     "op_defaults": Place.OPERATION,
@@ -207,8 +210,8 @@ def pacemaker_pages(word: str) -> Iterator[str]:
 
 
 def _place_page(word: str, place: Place) -> Iterator[str]:
-    """Yields a page that lists all options of a place. If an option has several rows, the last one is used,
-    which is for the newest releases."""
+    """Yields a page that lists all options of a place, such as all cluster properties. If an option has
+    several rows, the last one is used, which is for the newest releases."""
     yield f"{word}: {_PLACE_DESCRIPTIONS[place]}"
     rows = {option.name: option for option in PACEMAKER_OPTIONS if option.place is place}
     width = max(map(len, rows))
@@ -241,6 +244,7 @@ def pacemaker_words() -> Iterator[str]:
 
 
 def _names_option(word: str, place: Place, name: str) -> bool:
+    """Returns whether `word` is the option `name`, either alone or with a prefix for its place."""
     prefix, dot, suffix = word.partition(".")
     return word == name or bool(dot and _PLACES.get(prefix) is place and suffix == name)
 

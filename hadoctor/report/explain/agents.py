@@ -24,10 +24,12 @@ from hadoctor.util.compat import tomllib
 from hadoctor.util.package_data import list_folder, read_text
 
 _ACTIONS_FOR_TOOLS = ("meta-data", "metadata", "validate-all")
+"""The actions that only tools call, which the page leaves out."""
 _WIDTH = 92
 
 
 def pages(word: str) -> Iterator[str]:
+    # A word with two colons is a full name already: `class:provider:type`.
     for name in [word] if word.count(":") == 2 else _matches(word):
         metadata = agent(*_split_name(name))
         if metadata is not None:
@@ -109,29 +111,29 @@ def _requirements(agent_traits: Traits) -> Iterator[str]:
 
 
 def summarize_parameter(parameter: Parameter) -> str:
-    facts = [parameter.type or "text"]
+    parts = [parameter.type or "text"]
     if parameter.words:
-        facts = [" | ".join(parameter.words)]
+        parts = [" | ".join(parameter.words)]
     if parameter.required:
-        facts.append("required")
+        parts.append("required")
     if parameter.unique:
-        facts.append("unique")
+        parts.append("unique")
     if parameter.default:
-        facts.append("default " + parameter.default.replace("\n", " "))
+        parts.append("default " + parameter.default.replace("\n", " "))
     if parameter.since:
-        facts.append(f"since {parameter.since}")
+        parts.append(f"since {parameter.since}")
     if parameter.obsoletes:
-        facts.append(f"once {parameter.obsoletes}")
-    return ", ".join(facts)
+        parts.append(f"once {parameter.obsoletes}")
+    return ", ".join(parts)
 
 
 def _format_action(action: AgentAction) -> str:
-    facts = [action.name]
+    parts = [action.name]
     for name in ("role", "interval", "timeout", "depth"):
         value = getattr(action, name)
         if value and not (name == "depth" and value == "0"):
-            facts.append(f"{name} {value}")
-    return " ".join(facts)
+            parts.append(f"{name} {value}")
+    return " ".join(parts)
 
 
 # What agents and their parameters are for, in our own words, based on each agent's source.
@@ -144,6 +146,7 @@ def _format_action(action: AgentAction) -> str:
 class AgentDescription(NamedTuple):
     summary: str
     parameters: Mapping[str, str]
+    """The description of each parameter, by its name or a shell pattern."""
 
     def of(self, parameter: str) -> str:
         """Returns the description of a parameter, or an empty string."""

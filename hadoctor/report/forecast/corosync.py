@@ -19,6 +19,7 @@ from hadoctor.scheduler.plan.corosync import (
 from hadoctor.syntax.derived import origin
 
 Quote = Callable[[str], str]
+"""A function that formats a name or value from the configuration for the terminal, Markdown or JSON."""
 NEEDS = {
     Needs.NOTHING: ("dim", "no effect", "The change has no effect on corosync."),
     Needs.RELOAD: ("good", "reload", "A reload applies the change."),
@@ -55,6 +56,7 @@ MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edi
 
 def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
     yield [("path", "corosync.conf"), ("dim", _describe_baseline(plan))]
+    # Index 1 of an entry of NEEDS is its label, and index 2 its summary.
     width = max((len(NEEDS[edit.needs][1]) for edit in plan.edits), default=0)
     for edit in plan.edits:
         style, label, _ = NEEDS[edit.needs]
@@ -157,6 +159,8 @@ def _masked_value(entry: Entry | None) -> str | None:
 
 
 def _location(edit: CorosyncChange) -> str:
+    """Returns the file and line of an edit. The running configuration and an empty span at the start of a
+    file have no line to show."""
     at = origin(edit.at)
     name = at.source.name
     return name if name == RUNNING_SOURCE or not at.end else f"{name}:{at.line}"

@@ -28,6 +28,8 @@ _MODES = {
     LoadMode.UPDATE: "it is added to the configuration; whatever it does not mention stays",
     LoadMode.COMMANDS: "its commands are applied to the configuration, commit by commit",
 }
+# The singular and plural for the actions that need the passive. The others use their name: `restarts`,
+# `restart`.
 _VERBS = {
     ActionKind.FENCE: ("is fenced", "are fenced"),
     ActionKind.DEMOTE: ("is demoted", "are demoted"),
@@ -37,10 +39,16 @@ _DEFERRED = "when maintenance ends, or the resources are managed again"
 
 
 class _Row(NamedTuple):
+    """A row of the action table."""
+
     kind: ActionKind
     names: str
+    """The resources, or the nodes for a fencing action."""
     where: str
+    """The nodes of the action, such as `on alpha` or `from alpha to beta`."""
     link: str
+    """How the action follows from the edit, if it does so through another resource or in a later
+    transition."""
 
 
 def _rows(actions: Iterable[PredictedAction], cause: ActionCause | None, limit: int) -> list[_Row]:
@@ -107,6 +115,8 @@ def _headline(prediction: PacemakerPrediction) -> Piece:
 
 
 def _notes(prediction: PacemakerPrediction) -> Iterator[tuple[str, str, PredictionNote]]:
+    """Yields the style, the label and the note for each part that is rejected, not predicted or warned
+    about."""
     yield from (("error", "rejected", note) for note in prediction.rejected)
     yield from (("error", "not predicted", note) for note in prediction.unknown)
     yield from (("warning", "warning", note) for note in prediction.warnings)
@@ -131,6 +141,7 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
     elif losses and all(loss.survived for loss in losses):
         yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
     for loss in (loss for loss in losses if not loss.survived):
+        # `prediction.survived` has the nodes whose loss the cluster survived before the change.
         as_before = "" if loss.node in (prediction.survived or ()) else " (as before)"
         if loss.unchecked:
             yield "warning", f"loss of {loss.node}: not checked: {loss.unchecked}"
@@ -194,8 +205,8 @@ def _harmless_edits(prediction: PacemakerPrediction) -> list[ConfigurationEdit]:
 def _harmless_heading(prediction: PacemakerPrediction) -> str:
     """Returns the heading for the harmless edits.
 
-    It says "further" if there are actions: a new password would restart a resource, but adds nothing if
-    that resource moves anyway."""
+    If other edits cause actions, it says "no further action", as an edit may only be harmless because of
+    them: a new password would restart a resource, but adds nothing if that resource moves anyway."""
     return f"these edits cause no {'further ' * bool(prediction.actions)}action"
 
 
@@ -217,12 +228,12 @@ def _cause_lines(cause: ActionCause, limit: int) -> Iterator[list[Piece]]:
 
 
 def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
-    names = min(40, max((len(row.names) for row in rows), default=0))
-    where = max((len(row.where) for row in rows), default=0)
+    names_width = min(40, max((len(row.names) for row in rows), default=0))
+    where_width = max((len(row.where) for row in rows), default=0)
     for row in rows:
         yield [
             ("error" if row.kind.disturbs else "good", f"  {row.kind.value:9}"),
-            ("plain", printable(f"{row.names:{names}}  {row.where:{where}}")),
+            ("plain", printable(f"{row.names:{names_width}}  {row.where:{where_width}}")),
             ("dim", printable(row.link and f"  {row.link}")),
         ]
 
@@ -261,6 +272,7 @@ def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
 
 
 def _cells(cause: ActionCause) -> Iterator[list[str]]:
+    """Yields the rows of the Markdown table for a cause. Only the first row names the edits."""
     edits = [
         f"{code_span(format_location(edit.at))} {code_span(edit.text)}" for edit in cause.edits
     ]

@@ -24,36 +24,41 @@ FORMATS = ("human", "json", "html")
 
 
 def render_history(
-    name: str, account: HistoryReport, stream: TextIO, *, color: bool = False, verbose: bool = False
+    format_name: str,
+    report: HistoryReport,
+    stream: TextIO,
+    *,
+    color: bool = False,
+    verbose: bool = False,
 ) -> None:
-    if name == "json":
-        render_json(account, stream)
-    elif name == "html":
-        from hadoctor.report.html.incidents import document as page
+    if format_name == "json":
+        render_json(report, stream)
+    elif format_name == "html":
+        from hadoctor.report.html import incidents
 
-        stream.write(page(account))
+        stream.write(incidents.document(report))
     else:
         from hadoctor.report.history.terminal import document
         from hadoctor.report.terminal import write_terminal
 
-        write_terminal(document(account, verbose=verbose), stream, color=color)
+        write_terminal(document(report, verbose=verbose), stream, color=color)
 
 
 # Incidents as JSON, described by history-v1.schema.json.
 
 
-def render_json(account: HistoryReport, stream: TextIO) -> None:
-    json.dump(document(account), stream, indent=2)
+def render_json(report: HistoryReport, stream: TextIO) -> None:
+    json.dump(document(report), stream, indent=2)
     stream.write("\n")
 
 
-def document(account: HistoryReport) -> dict[str, Any]:
-    history = account.history
+def document(report: HistoryReport) -> dict[str, Any]:
+    history = report.history
     return {
         "format": HISTORY.mark,
         "tool": {"name": "hadoctor", "version": __version__},
-        "nodes": [{"name": node, "logs": logs} for node, logs in account.origins.items()],
-        "not_read": list(account.gaps),
+        "nodes": [{"name": node, "logs": logs} for node, logs in report.origins.items()],
+        "not_read": list(report.gaps),
         "start": _iso_time(history.first or None, history),
         "end": _iso_time(history.last or None, history),
         "clock": {

@@ -23,29 +23,29 @@ MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 """The maximum numbers of steps, listed incidents and outages shown without -v."""
 
 
-def document(account: HistoryReport, *, verbose: bool = False) -> Lines:
-    history, incidents = account.history, account.history.incidents
-    style = "path" if incidents else "warning" if account.gaps else "good"
+def document(report: HistoryReport, *, verbose: bool = False) -> Lines:
+    history, incidents = report.history, report.history.incidents
+    style = "path" if incidents else "warning" if report.gaps else "good"
     yield [
         HANG,
         (style, printable(f"{words.incident_count(history)} in {words.describe_logs(history)}")),
     ]
-    for node, origins in account.origins.items() if verbose else ():
+    for node, origins in report.origins.items() if verbose else ():
         yield [("dim", printable(f"{node}: ")), HANG, ("dim", printable(", ".join(origins)))]
     yield [HANG, ("dim", printable(words.describe_clock(history)))]
     for skew in history.skews:
         yield [HANG, ("warning", printable(words.describe_skew(skew)))]
         for line in skew.lines if verbose else ():
             yield from _quote_line(line, "  ")
-    yield from ([HANG, ("warning", printable(gap))] for gap in account.gaps)
+    yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
     if not incidents:
         return
     all_series = find_series(history)
     if incidents[1:]:
         yield []
         yield from _series_lines(all_series if verbose else all_series[-MAX_ROWS:], history)
-    chosen = account.chosen or len(incidents)
-    for number in range(1, chosen + 1) if verbose and not account.chosen else [chosen]:
+    chosen = report.chosen or len(incidents)
+    for number in range(1, chosen + 1) if verbose and not report.chosen else [chosen]:
         yield []
         if incidents[1:]:
             yield [("plain", f"incident {number} of {len(incidents)}:")]
@@ -103,6 +103,7 @@ def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
     names = [printable(step.node) for step in steps]
     column, hidden = max(map(width, names), default=0), 0
     for number, (step, name) in enumerate(zip(steps, names, strict=True)):
+        # Of a long chain, the beginning, the last 4 steps and the decisive steps are shown.
         if not verbose and not step.decisive and MAX_STEPS - 4 <= number < len(steps) - 4:
             hidden += 1
             continue
@@ -136,6 +137,7 @@ TITLE = "what happened, according to the logs"
 
 
 def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
+    """Yields the part of a diagnosis that shows the main incident, or with `verbose` all incidents."""
     more = _history_command(history, snapshots)
     yield [("plain", f"{TITLE}:")]
     yield from ([HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews)
@@ -154,7 +156,8 @@ def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
 
 
 def _history_command(history: History, snapshots: Snapshots) -> str:
-    """Returns the command that shows more. It is empty for pasted text, whose incident is shown in full."""
+    """Returns a line with the `hadoctor history` command that shows more of these bundles. It is empty for
+    pasted text, which has no path to give to the command; `lines` then shows the incident in full."""
     paths = bundle_paths(snapshots)
     what = (
         f"all {words.incident_count(history)}"
@@ -165,6 +168,7 @@ def _history_command(history: History, snapshots: Snapshots) -> str:
 
 
 def timeline(history: History) -> list[dict[str, str]]:
+    """Returns the steps of all incidents in order of time, for the `timeline` of the JSON report."""
     steps = dict.fromkeys(step for incident in history.incidents for step in incident.steps)
     return [
         {

@@ -25,8 +25,8 @@ MAX_EVIDENCE_LINES = 4
 def to_datetime(seconds: float, zone: int | None) -> datetime:
     """Returns a Unix time as a datetime. `zone` is the UTC offset in seconds. Values out of range count as
     0."""
-    east = timedelta(seconds=zone if zone and abs(zone) < 86400 else 0)
-    return datetime.fromtimestamp(seconds if 0 < seconds < 2**36 else 0, timezone(east))
+    utc_offset = timedelta(seconds=zone if zone and abs(zone) < 86400 else 0)
+    return datetime.fromtimestamp(seconds if 0 < seconds < 2**36 else 0, timezone(utc_offset))
 
 
 def format_time(seconds: float, history: History) -> str:
@@ -37,6 +37,7 @@ def clock_time(seconds: float, incident: Incident, history: History) -> str:
     """Returns the time of day, with the date if the incident spans several days."""
     times = (incident.start, incident.end, seconds)
     days = {to_datetime(time, history.zone).date() for time in times}
+    # The date, such as `Jan 02 `, takes the first 7 characters.
     return format_time(seconds, history)[7 if len(days) == 1 else 0 :]
 
 
@@ -75,9 +76,9 @@ def format_duration(seconds: float) -> str:
     rounded = round(seconds)
     if rounded < 120:
         return f"{rounded} s" if seconds >= 1 else "less than 1 s"
-    for size, unit, part, small in ((86400, "d", 3600, "h"), (3600, "h", 60, "min")):
+    for size, unit, minor_size, minor_unit in ((86400, "d", 3600, "h"), (3600, "h", 60, "min")):
         if rounded >= size:
-            return f"{rounded // size} {unit} {rounded % size // part} {small}"
+            return f"{rounded // size} {unit} {rounded % size // minor_size} {minor_unit}"
     return f"{rounded // 60} min {rounded % 60} s"
 
 
@@ -104,6 +105,7 @@ def format_downtime(*periods: Outage) -> str:
         return format_duration(longest)
     if shortest < 1:
         return f"up to {format_duration(ceil(longest))}"
+    # Both ends are below two minutes even after rounding up, so the unit is written once.
     if longest < 119:
         return f"{floor(shortest)} to {ceil(longest)} s"
     return f"{format_duration(floor(shortest))} to {format_duration(ceil(longest))}"
@@ -135,6 +137,8 @@ def evidence(incident: Incident) -> list[Line]:
         if step.decisive
         for rank, line in enumerate(step.lines)
     ]
+    # The inner sort puts the first lines of all steps before their second lines. The outer one restores the
+    # order of the steps.
     chosen = sorted(sorted(lines)[:MAX_EVIDENCE_LINES], key=lambda entry: entry[1])
     return list(dict.fromkeys(line for *_, line in chosen))
 
@@ -173,6 +177,7 @@ class Series(NamedTuple):
     numbers: tuple[int, ...]
     """The numbers of the incidents, counted from 1."""
     pattern: str
+    """The pattern in their times, such as `always near 03:00`; empty if there is none."""
 
     @property
     def words(self) -> str:
@@ -185,11 +190,16 @@ class Series(NamedTuple):
 def find_series(history: History) -> list[Series]:
     """Returns the incidents grouped into series, ordered by their latest incident.
 
-    One sentence describes a whole series, so its causes may differ only in measurements."""
+    The reports show only the latest cause of a series. So incidents only form a series if the texts of
+    their causes are equal apart from durations, counts and times of day."""
     alike: dict[Hashable, list[int]] = {}
     for number, incident in enumerate(history.incidents, 1):
-        shape = re.sub(r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", incident.cause)
-        alike.setdefault((incident.trigger, incident.node, shape), []).append(number)
+        cause_without_numbers = re.sub(
+            r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", incident.cause
+        )
+        alike.setdefault((incident.trigger, incident.node, cause_without_numbers), []).append(
+            number
+        )
     return [
         Series(
             tuple(numbers),
@@ -205,26 +215,32 @@ def describe_pattern(times: Sequence[float], zone: int | None) -> str:
         return ""
     local = [time + (zone or 0) for time in times]
     gaps = [later - earlier for earlier, later in pairwise(times)]
-    usual = statistics.median(gaps)
-    regular = usual >= 1 and all(abs(gap - usual) <= usual / 5 for gap in gaps)
+    median_gap = statistics.median(gaps)
+    # The times are regular if every gap is within 20% of the median.
+    regular = median_gap >= 1 and all(abs(gap - median_gap) <= median_gap / 5 for gap in gaps)
     days = {to_datetime(time, zone).date() for time in times}
     weekday = ""
     if len(days) >= MIN_OCCURRENCES and len({day.weekday() for day in days}) == 1:
         weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
         weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
     if (near := _phase(local, DAY, 45 * MINUTE)) is not None:
+        # The time of day is rounded to 5 minutes.
         rounded = round(near / 300) * 300 % DAY
         return f"{weekday or 'always'} near {rounded // HOUR:02}:{rounded % HOUR // MINUTE:02}"
     if weekday:
         return weekday
     if (near := _phase(local, HOUR, 3 * MINUTE)) is not None:
         return f"always near minute {round(near / MINUTE) % 60} of the hour"
-    return f"about every {_interval(usual)}" if regular else ""
+    return f"about every {_interval(median_gap)}" if regular else ""
 
 
 def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
-    """Returns the offset in a cycle around which all times cluster, or None. They must fall in enough
-    different cycles."""
+    """Returns the point in a cycle (a day or an hour) at which all times lie, in seconds from its start.
+
+    Returns None if they are more than `spread` seconds apart within the cycle, or if they fall in too few
+    different cycles to be a pattern."""
+    # Each offset is the distance from the first time's point in the cycle, between -cycle/2 and +cycle/2,
+    # so that 23:58 and 00:02 are close.
     offsets = [(time - times[0] + cycle / 2) % cycle - cycle / 2 for time in times]
     cycles = {round((time - times[0]) / cycle) for time in times}
     if len(cycles) < MIN_OCCURRENCES or max(offsets) - min(offsets) > spread:
@@ -233,6 +249,8 @@ def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
 
 
 def _interval(seconds: float) -> str:
+    """Returns an interval in the largest unit that gives it to within 10%, such as `hour` or `5
+    minutes`."""
     units = ((WEEK, "week"), (DAY, "day"), (HOUR, "hour"), (MINUTE, "minute"), (1, "second"))
     for size, unit in units:
         count = round(seconds / size)

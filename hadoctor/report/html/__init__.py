@@ -71,12 +71,12 @@ def document(
     selected: bool,
 ) -> str:
     """Returns the whole page. `selected` says whether only some rules ran."""
-    parts = findings.sections(report, live=any(cluster.observers for cluster in clusters))
-    clusters = [cluster._replace(troubled=bool(parts.get(findings.NOW))) for cluster in clusters]
+    sections = findings.sections(report, live=any(cluster.observers for cluster in clusters))
+    clusters = [cluster._replace(troubled=bool(sections.get(findings.NOW))) for cluster in clusters]
     gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
     (tone, headline), *others = statements(
-        parts, clusters, incomplete=incomplete, selected=selected
+        sections, clusters, incomplete=incomplete, selected=selected
     )
     pasted = diagnosis.snapshots.pasted if diagnosis else None
     if pasted:
@@ -110,12 +110,14 @@ def document(
     pictures = [picture(cluster, _severity_by_resource(report, cluster)) for cluster in clusters]
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
     incident = incident_section(diagnosis.history) if diagnosis and diagnosis.history else ""
-    cards, infos = findings.cards(parts)
+    cards, infos = findings.cards(sections)
     appendix = join(infos, *_background(report, diagnosis))
     main: list[str]
-    if parts.get(findings.NOW) or incident:
+    if sections.get(findings.NOW) or incident:
         problems = tag("section", cards, id="findings")
-        main = [problems, drawn] if parts.get(findings.NOW) else [drawn, problems]
+        main = [problems, drawn] if sections.get(findings.NOW) else [drawn, problems]
+        # The incident goes below the findings and the pictures if the findings have a cause, else above
+        # them.
         main.insert(2 if report.causes else 0, incident)
         main.append(tag("section", appendix, class_="wide"))
     else:
@@ -144,6 +146,7 @@ def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
 
 
 def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
+    """Yields the appendix: uncounted findings, inputs, skipped checks and suppressions."""
     inputs = [item.path for item in report.inputs if not item.error]
     if diagnosis and used_origins(diagnosis):
         inputs = [
@@ -156,6 +159,7 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
     if uncounted_total(report):
         yield collapsible(uncounted_total(report), bullets(uncounted_lines(report)))
     yield collapsible("Inputs", bullets([*inputs, *unread_lines(report.unread, verbose=True)]))
+    # The first line of `skipped_lines` is its title, which is dropped.
     _, *reasons = [styled(line) for line in skipped_lines(report) if line] or [Html()]
     yield collapsible(plural(len(report.skipped), "skipped check"), bullets(reasons))
     notes = [
@@ -172,7 +176,7 @@ STYLE_ORDER = ("error", "warning", "good")
 
 
 def statements(
-    parts: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, selected: bool
+    sections: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, selected: bool
 ) -> list[Piece]:
     """Returns the styled statements for the top of the page. The first one is the headline."""
     pieces = [
@@ -180,10 +184,10 @@ def statements(
         for cluster in clusters
         for style, words in _survival_statements(cluster)
     ]
-    if urgent := _urgent_statement(parts):
-        # Predictions assume a cluster that works.
+    if urgent := _urgent_statement(sections):
+        # The good news about surviving the loss of a node assumes a cluster that works, so it is left out.
         return [urgent, *(piece for piece in pieces if piece[0] != "good")]
-    problems = {level: words for level, words in counts(parts).items() if level > Severity.INFO}
+    problems = {level: words for level, words in counts(sections).items() if level > Severity.INFO}
     if incomplete:
         pieces.append(("warning", "Not everything could be checked"))
     if problems:
@@ -202,12 +206,15 @@ def statements(
     return sorted(pieces, key=lambda piece: STYLE_ORDER.index(piece[0]))
 
 
-def _urgent_statement(parts: Sections) -> Piece | None:
-    for title, causes in parts.items():
+def _urgent_statement(sections: Sections) -> Piece | None:
+    """Returns the statement about the first current problem or blocking finding, or None if there is
+    neither."""
+    for title, causes in sections.items():
         for cause in causes:
             first = cause.shown.reported
             if title == NOW:
                 label = "Probable cause" if cause.follows else "Problem"
+                # The nodes are named unless the finding is about them anyway.
                 where = (
                     f" on {listed(first.on)}"
                     if set(map(node, first.on)) - set(first.finding.about)

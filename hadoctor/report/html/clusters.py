@@ -25,11 +25,14 @@ T = TypeVar("T")
 
 
 class DrawnCluster(NamedTuple):
+    """A cluster that gets a picture on the page."""
+
     files: tuple[Subject, ...]
     """Its Pacemaker configuration and its corosync.conf, if they are known."""
     observers: tuple[Subject, ...] = ()
     """The nodes whose state is known. The picture shows what the first one sees."""
     verdict: Verdict | None = None
+    """The scheduler's prediction for the loss of each node, if there is one."""
     troubled: bool = False
     """Whether there is a current problem. Pacemaker may be unaware of it, as with a lost quorum device."""
 
@@ -47,12 +50,14 @@ class DrawnCluster(NamedTuple):
 
     @property
     def degraded(self) -> bool:
-        """Returns whether the cluster may be in a worse state than the predictions assume."""
+        """Returns whether the cluster may be in a worse state than the predictions assume, which is that
+        all nodes are online and nothing has failed. A cluster that is only known from files is not
+        degraded."""
         state = self.state
         if state is None or self.troubled:
             return bool(self.observers)
-        fit = all(node.steady and not node.standby for node in state.nodes)
-        return not (fit and state.quorate) or bool(
+        all_nodes_ready = all(node.steady and not node.standby for node in state.nodes)
+        return not (all_nodes_ready and state.quorate) or bool(
             state.failures or state.fail_counts or state.unfit
         )
 
@@ -79,6 +84,8 @@ class DrawnCluster(NamedTuple):
         spelled = {name.lower(): name for name in ids}
         entries: dict[str, NodelistNode | None] = {}
         for node in sorted(self.corosync.nodes if self.corosync else (), key=lambda n: n.position):
+            # An entry is matched to Pacemaker's node by its name in any case, or by its id if it has no
+            # name.
             unnamed = None if node.name else by_id.get(str(node.nodeid))
             entries.setdefault(spelled.get(node.label.lower()) or unnamed or node.label, node)
         others = (*ids, *(self.verdict.nodes if self.verdict else ()))
@@ -86,11 +93,14 @@ class DrawnCluster(NamedTuple):
 
 
 def first_fact(kind: type[T], *subjects: Subject) -> T | None:
+    """Returns the fact of this kind from the first subject that knows it, or None."""
     candidates = (subject.facts.get(kind) for subject in subjects)
     return next((value for value in candidates if isinstance(value, kind)), None)
 
 
 def clusters_of(subjects: Sequence[Subject]) -> Iterator[DrawnCluster]:
+    """Yields the clusters of a run: first those of saved nodes, then those that are only known from
+    files."""
     nodes = [subject for subject in subjects if subject.language == NODE]
     files = [subject for subject in subjects if subject.whole]
     for peers in _group_peers(nodes):
@@ -103,18 +113,20 @@ def clusters_of(subjects: Sequence[Subject]) -> Iterator[DrawnCluster]:
     for corosync, cib in pair_configurations(file for file in files if file.saved not in saved):
         pair = tuple(file for file in (cib, corosync) if file is not None)
         texts = {file.source.data for file in pair if file.source}
-        # Each node has a copy of the same files.
+        # Each node has a copy of the same files, so files with a content that was seen before are not drawn
+        # again.
         if not texts <= seen:
             seen |= texts
             yield DrawnCluster(pair)
 
 
 def _group_peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
-    left = {node.saved: node for node in nodes}
+    """Yields the nodes grouped by cluster. A node that belongs to no cluster forms a group of its own."""
+    ungrouped = {node.saved: node for node in nodes}
     for peers in group_peers(nodes).clusters if len(nodes) > 1 else ():
         files = (member.file for member in (*peers.members, *peers.unconfigured))
-        yield [left.pop(file) for file in files if file in left]
-    yield from ([node] for node in left.values())
+        yield [ungrouped.pop(file) for file in files if file in ungrouped]
+    yield from ([node] for node in ungrouped.values())
 
 
 def _reliability(node: Subject) -> tuple[bool, bool, int, bool]:
@@ -128,6 +140,7 @@ def _reliability(node: Subject) -> tuple[bool, bool, int, bool]:
 # What the cells of the table show: now, with all nodes online, and without each node.
 
 CONTAINERS = (":docker", ":podman", ":rkt")
+"""The endings of the agents that run the container of a bundle."""
 
 
 class Mark(Enum):
@@ -137,8 +150,11 @@ class Mark(Enum):
     RUNS = "runs"
     PROMOTED = "promoted"
     LEFT = "was here"
+    """The resource ran on this node before the loss."""
     STARTS = "starts"
+    """The resource starts on this node because of the loss."""
     MOVES = "moves too"
+    """The resource moves to this node, although it did not run on the lost one."""
     TAKES_OVER = "promotes"
     DEMOTED = "demotes"
     FAILED = "failed"
@@ -153,7 +169,9 @@ class Cells(NamedTuple):
     """One resource in one view."""
 
     nodes: dict[str, Mark]
+    """The mark in the column of each node."""
     status: Mark | None = None
+    """The mark next to the name, if the resource runs nowhere or has lost its promoted instance."""
 
 
 class View(NamedTuple):
@@ -162,7 +180,9 @@ class View(NamedTuple):
     key: str
     """The name of the view in the URL of the page."""
     cells: dict[str, Cells]
+    """The cells of each resource, by its id."""
     loss: Loss | None = None
+    """The simulated loss of a node that the view shows, if any."""
 
 
 def views(cluster: DrawnCluster) -> Iterator[View]:
@@ -213,16 +233,19 @@ def _cells_after_loss(
 
 
 def _current_cells(state: ClusterState) -> dict[str, Cells]:
-    # The node inside a bundle's container is named like its connection.
+    # A resource in a bundle runs on a guest node, which is named like the bundle's connection resource.
+    # `hosts` gives the cluster node of that connection, in whose column the resource is drawn.
     hosts = {
         resource.id: resource.nodes[0]
         for resource in state.resources
         if resource.around == "bundle" and resource.nodes
     }
-    sure = state.sure
+    online_nodes = state.sure
     cells: dict[str, Cells] = {}
     for copies in by_resource(state):
         name, first = copies.id, copies.first
+        # The container stands for the bundle. The connection and the address that Pacemaker creates for a
+        # bundle get no row.
         if first.around == "bundle" and first.parents:
             bundle = first.parents[0]
             if first.agent.endswith(CONTAINERS):
@@ -233,7 +256,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
         for instance in copies.instances:
             for node in instance.nodes:
                 host = hosts.get(node, node)
-                marks[host] = _mark(instance) if host in sure else Mark.UNKNOWN
+                marks[host] = _mark(instance) if host in online_nodes else Mark.UNKNOWN
         idle = Mark.DOWN if copies.wanted else Mark.STOPPED
         cells[name] = Cells(marks, None if marks else idle)
     return cells
@@ -242,6 +265,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
 def _mark(instance: ResourceState) -> Mark:
     if instance.failed:
         return Mark.FAILED
+    # A role such as Starting or Stopping means that an action is under way.
     if instance.role.endswith("ing"):
         return Mark.BUSY
     return Mark.PROMOTED if is_promoted(instance.role) else Mark.RUNS
@@ -255,6 +279,8 @@ MAX_DEPENDENCIES = 20_000
 
 
 class Row(NamedTuple):
+    """A row of the table, for a primitive, group or bundle."""
+
     id: str
     kind: str
     """The agent, or `group`, with the clone around it."""
@@ -263,6 +289,7 @@ class Row(NamedTuple):
     heading: bool = False
     """Whether this is a group, of which only the members have cells."""
     inner: bool = False
+    """Whether the resource is inside a group or bundle, and therefore indented."""
     ties: tuple[str, ...] = ()
     """The constraints of the resource as text."""
     lines: tuple[str, ...] = ()
@@ -276,27 +303,29 @@ class RowDependency(NamedTuple):
     dependent: Resource
     primary: Resource
     words: str
+    """The constraint as text, such as `after db`."""
     line: str
 
 
 def rows(pacemaker: Pacemaker) -> list[Row]:
-    ties = list(dict.fromkeys(islice(_dependencies(pacemaker), MAX_DEPENDENCIES)))
+    dependencies = list(dict.fromkeys(islice(_dependencies(pacemaker), MAX_DEPENDENCIES)))
     table_rows = [
         _row(resource)
-        for top in _sort_resources(pacemaker, ties)
+        for top in _sort_resources(pacemaker, dependencies)
         for resource in top.walk()
         if not _is_clone(resource)
     ]
     index = {name: n for n, row in enumerate(table_rows) for name in (row.id, *row.names)}
     words: list[list[str]] = [[] for _ in table_rows]
     spans = set()
-    for tie in ties:
-        if tie.dependent.id in index and tie.primary.id in index:
-            start, end = index[tie.primary.id], index[tie.dependent.id]
-            words[end].append(tie.words)
-            if tie.line and start != end:
-                spans.add((abs(end - start), start, end, tie.line))
+    for dependency in dependencies:
+        if dependency.dependent.id in index and dependency.primary.id in index:
+            start, end = index[dependency.primary.id], index[dependency.dependent.id]
+            words[end].append(dependency.words)
+            if dependency.line and start != end:
+                spans.add((abs(end - start), start, end, dependency.line))
     lanes: list[dict[int, str]] = [{} for _ in range(LANES)]
+    # A span begins with its length, so short lines get the lanes first.
     for _, start, end, style in sorted(spans):
         _draw_line(lanes, start, end, style)
     return [
@@ -306,8 +335,11 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
 
 
 def _draw_line(lanes: list[dict[int, str]], start: int, end: int, style: str) -> None:
-    """Draws a line in the first free lane. Each row has its own segment, so that lines survive wrapped text
-    and page breaks."""
+    """Draws a line in the first lane that is free in all its rows, or not at all if there is none.
+
+    Each row has its own segment, so that lines survive wrapped text and page breaks. A lane maps row
+    numbers to classes of page.css: `l0` to `l3` is the lane, `top` and `end` are the outer segments, and
+    `tip` has the arrowhead of an order."""
     span = range(min(start, end), max(start, end) + 1)
     for number, lane in enumerate(lanes):
         if not any(row in lane for row in span):
@@ -331,19 +363,22 @@ def _row(resource: Resource) -> Row:
         f"{kind}, clone {clone.id}" if clone else kind,
         (clone.id,) if clone else (),
         heading=resource.kind == "group",
+        # `clone` is the parent or None, so the two only differ if the parent is not a clone.
         inner=parent is not clone,
     )
 
 
 def _dependencies(pacemaker: Pacemaker) -> Iterator[RowDependency]:
-    named = make_name_resolver(pacemaker)
+    resolve_name = make_name_resolver(pacemaker)
     for order in pacemaker.orders:
         for first, second in constraint_pairs(order):
-            for later, earlier in product(named(second.name), named(first.name)):
+            for later, earlier in product(resolve_name(second.name), resolve_name(first.name)):
                 yield RowDependency(later, earlier, *_describe_order(order, first, second))
     for colocation in pacemaker.colocations:
         for dependent, primary in constraint_pairs(colocation) if colocation.score else ():
-            for follower, leader in product(named(dependent.name), named(primary.name)):
+            for follower, leader in product(
+                resolve_name(dependent.name), resolve_name(primary.name)
+            ):
                 yield RowDependency(
                     follower, leader, *_describe_colocation(colocation, dependent, primary)
                 )
@@ -352,6 +387,7 @@ def _dependencies(pacemaker: Pacemaker) -> Iterator[RowDependency]:
 def _describe_order(
     order: Order, first: ConstraintMember, second: ConstraintMember
 ) -> tuple[str, str]:
+    """Returns the text of an order, and the CSS class of its line. Only a mandatory order gets a line."""
     mode = order.mode.lower()
     action = (first.role or "start").lower()
     then_action = (second.role or action).lower()
@@ -363,6 +399,8 @@ def _describe_order(
 def _describe_colocation(
     colocation: Colocation, dependent: ConstraintMember, primary: ConstraintMember
 ) -> tuple[str, str]:
+    """Returns the text of a colocation, and the CSS class of its line. Only a mandatory colocation on the
+    same node gets a line."""
     score = colocation.score or 0
     attribute = colocation.element.get("node-attribute")
     words = (
@@ -382,17 +420,22 @@ def _role(member: ConstraintMember) -> str:
     return "" if role == "started" else role
 
 
-def _sort_resources(pacemaker: Pacemaker, ties: Sequence[RowDependency]) -> Iterator[Resource]:
+def _sort_resources(
+    pacemaker: Pacemaker, dependencies: Sequence[RowDependency]
+) -> Iterator[Resource]:
     """Yields each top-level resource after those that it needs, followed by those that need it. Cycles are
     cut."""
-    needs: dict[Resource, list[Resource]] = {}
-    needed: dict[Resource, list[Resource]] = {}
-    for tie in ties:
-        dependent, primary = tie.dependent.top, tie.primary.top
-        # Orders come first, and win against a colocation in the other direction.
-        if tie.line and dependent not in needs.get(primary, ()):
-            needs.setdefault(dependent, []).append(primary)
-            needed.setdefault(primary, []).append(dependent)
+    prerequisites: dict[Resource, list[Resource]] = {}
+    dependents: dict[Resource, list[Resource]] = {}
+    for dependency in dependencies:
+        dependent, primary = dependency.dependent.top, dependency.primary.top
+        # `_dependencies` yields the orders first, so an order wins against a colocation in the other
+        # direction.
+        if dependency.line and dependent not in prerequisites.get(primary, ()):
+            prerequisites.setdefault(dependent, []).append(primary)
+            dependents.setdefault(primary, []).append(dependent)
+    # `waiting` is a stack, with the fence devices at the bottom so that they come last. `path` follows the
+    # prerequisites depth first.
     waiting = sorted(pacemaker.top, key=lambda resource: resource.is_fencing)[::-1]
     seen: set[Resource] = set()
     while waiting:
@@ -400,10 +443,11 @@ def _sort_resources(pacemaker: Pacemaker, ties: Sequence[RowDependency]) -> Iter
         while path:
             seen.add(path[-1])
             earlier = next(
-                (resource for resource in needs.get(path[-1], ()) if resource not in seen), None
+                (resource for resource in prerequisites.get(path[-1], ()) if resource not in seen),
+                None,
             )
             if earlier is None:
-                waiting += reversed(needed.get(path[-1], ()))
+                waiting += reversed(dependents.get(path[-1], ()))
                 yield path.pop()
             else:
                 path.append(earlier)

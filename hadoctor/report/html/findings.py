@@ -25,6 +25,7 @@ TITLES = {
 }
 INFO = "For information"
 COLUMNS = 64
+"""The width of a code frame, in characters."""
 MAX_FRAMES = 10
 """The number of findings of one rule that get a code frame, to keep the page small. Also limits the marks
 in a frame."""
@@ -41,15 +42,16 @@ def sections(report: Report, *, live: bool) -> Sections:
         )
         return {"": causes}
     known = {id(reported) for cause in report.causes for reported in cause.findings}
-    # `check` may have been given files besides the saved nodes.
-    files = [
+    # Only the findings of nodes are in `report.causes`. If `check` was also given files, each of their
+    # errors and warnings becomes a cause of its own.
+    file_causes = [
         Cause(reported)
         for reported in report.findings
         if reported.severity > Severity.INFO and id(reported) not in known
     ]
     infos = fold(reported for reported in report.findings if reported.severity is Severity.INFO)
     parts: Sections = {title: [] for title in TITLES.values()}
-    for cause in board.fold_causes((*report.causes, *files)):
+    for cause in board.fold_causes((*report.causes, *file_causes)):
         parts[TITLES[report_section(cause.findings)]].append(cause)
     return parts | {INFO: [FoldedCause(info, ()) for info in infos]}
 
@@ -95,6 +97,9 @@ def cards(parts: Sections) -> tuple[Html, Html]:
 
 
 def _cards_by_rule(causes: Sequence[FoldedCause], numbers: Counter[str]) -> Iterator[Html]:
+    """Yields the cards, grouped by rule. Of more than three cards of a rule, all but the first are
+    collapsed. `numbers` counts the cards of each rule across all sections, so that each gets a unique
+    anchor."""
     rules: dict[tuple[str, Severity], list[Html]] = {}
     for cause in causes:
         reported = cause.shown.reported
@@ -113,7 +118,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
     anchor = f"{reported.code}-{number}"
     place = finding.at.source.name + (f":{finding.at.line}" if entry.has_lines(finding.at) else "")
     seen = list(entry.cited_outputs(reported))
-    facts = (
+    paragraphs = (
         *(("Seen", text) for text in seen),
         ("Why", finding.why),
         ("Fix", finding.fix.title if finding.fix else ""),
@@ -137,7 +142,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
         tag("h4", finding.message),
         tag("p", place, class_="dim") if entry.has_lines(finding.at) or not seen else "",
         _frame(reported) if number <= MAX_FRAMES else "",
-        *(tag("p", tag("b", f"{word}: "), text) for word, text in facts if text),
+        *(tag("p", tag("b", f"{word}: "), text) for word, text in paragraphs if text),
         *_hints(cause),
         join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.follows else "",
         id=anchor,

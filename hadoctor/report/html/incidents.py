@@ -23,11 +23,15 @@ ROW_HEIGHT, RADIUS, MARGIN = 30, 11, 34
 TIME_WIDTH = 380
 """The width in pixels that is divided in proportion to time."""
 LETTER_WIDTH = 6.5
+"""The estimated width of a letter in pixels, to keep labels apart."""
 
 
 class Lane(NamedTuple):
+    """A row of the picture."""
+
     name: str
     of_resource: bool = False
+    """Whether the lane is for a resource rather than a node."""
 
 
 class EventMark(NamedTuple):
@@ -40,14 +44,18 @@ class EventMark(NamedTuple):
     target: str
     """The ID of the element that explains it."""
     style: str = ""
+    """The CSS class: `decisive` or empty."""
 
 
 class Bar(NamedTuple):
+    """A period in a lane, such as the outage of a resource."""
+
     lane: Lane
     start: float | None
     end: float | None
     """None for the edge of the picture."""
     style: str
+    """The CSS class, which is a key of LEGEND."""
     label: str = ""
 
 
@@ -57,22 +65,29 @@ class _TimeAxis:
 
     def __init__(self, marks: Sequence[EventMark], bars: Sequence[Bar]) -> None:
         ends = {time for bar in bars for time in (bar.start, bar.end) if time is not None}
+        # Each point is a time and the index of its mark. The ends of bars get an index that no mark has.
         points = sorted(
             [(mark.time, n) for n, mark in enumerate(marks)] + [(end, len(marks)) for end in ends]
         )
         gaps = sorted(later[0] - earlier[0] for earlier, later in pairwise(points))
-        longest = max(sum(gaps[:-2]) / 2, 8)
-        scale = TIME_WIDTH / (sum(min(gap, longest) for gap in gaps) or 1)
+        # No pause is drawn longer than this many seconds: half of all pauses together, not counting the two
+        # longest, but at least 8.
+        max_pause = max(sum(gaps[:-2]) / 2, 8)
+        scale = TIME_WIDTH / (sum(min(gap, max_pause) for gap in gaps) or 1)
         self.times: dict[float, float] = {}
+        """The horizontal position of each time, in pixels."""
         self.marks: dict[int, float] = {}
-        free: dict[Lane, float] = {}
+        """The horizontal position of each mark, by its index."""
+        next_free_x: dict[Lane, float] = {}
         x, before = float(MARGIN), points[0][0]
         for time, number in points:
-            x, before = x + min(time - before, longest) * scale, time
+            x, before = x + min(time - before, max_pause) * scale, time
             if number < len(marks):
                 lane = marks[number].lane
-                self.marks[number] = x = max(x + 6, free.get(lane, 0))
-                free[lane] = x + 2 * RADIUS + 3
+                # A mark is at least 6 pixels right of the previous point, and clear of the last circle in
+                # its lane.
+                self.marks[number] = x = max(x + 6, next_free_x.get(lane, 0))
+                next_free_x[lane] = x + 2 * RADIUS + 3
             self.times.setdefault(time, x)
         self.width = x + MARGIN + 10
 
@@ -92,6 +107,7 @@ def picture(
     """Returns the timeline, which needs at least one mark. `chained` says whether a line joins the
     marks."""
     axis = _TimeAxis(marks, bars)
+    # The first row is for the times, so the middle of lane 0 is one and a half rows down.
     middle = {lane: ROW_HEIGHT * row + ROW_HEIGHT * 3 // 2 for row, lane in enumerate(lanes)}
     height = ROW_HEIGHT * (len(lanes) + 1)
     places = [(axis.share(axis.marks[n]), middle[mark.lane]) for n, mark in enumerate(marks)]
@@ -117,31 +133,36 @@ def picture(
 
 
 def _ticks(axis: _TimeAxis, clock: Callable[[float], str], height: int) -> Iterator[Html]:
-    free, last = 0.0, ""
+    """Yields a vertical line and a label for each time, unless the label would overlap or repeat the
+    previous one."""
+    next_free_x, last_label = 0.0, ""
     for time, x in axis.times.items():
         label = clock(time)
-        room = len(label) * LETTER_WIDTH
-        left = min(max(x - room / 2, 2), axis.width - room)
-        if left >= free and label != last:
-            free, last, at = left + room + 10, label, axis.share(x)
+        label_width = len(label) * LETTER_WIDTH
+        left = min(max(x - label_width / 2, 2), axis.width - label_width)
+        if left >= next_free_x and label != last_label:
+            next_free_x, last_label, at = left + label_width + 10, label, axis.share(x)
             yield tag("line", x1=at, x2=at, y1=ROW_HEIGHT - 6, y2=height, class_="tick")
-            yield tag("text", label, x=axis.share(left + room / 2), y=ROW_HEIGHT // 2, class_="dim")
+            yield tag(
+                "text", label, x=axis.share(left + label_width / 2), y=ROW_HEIGHT // 2, class_="dim"
+            )
 
 
 def _draw_bars(bars: Sequence[Bar], axis: _TimeAxis, middle: dict[Lane, int]) -> Iterator[Html]:
     labels: list[Html] = []
-    free: dict[Lane, float] = {}
+    next_free_x: dict[Lane, float] = {}
     for bar in bars:
         left = 0 if bar.start is None else axis.times[bar.start]
         right = max(axis.width if bar.end is None else axis.times[bar.end], left + 2)
         x, y, width = axis.share(left), middle[bar.lane], axis.share(right - left)
         yield tag("rect", x=x, y=y - 9, width=width, height=18, rx=3, class_=bar.style)
-        half = len(bar.label) * LETTER_WIDTH / 2
-        beside = right - left < 2 * half < left - 6
-        centre = left - half - 3 if beside else (left + right) / 2
-        centre = min(max(centre, half), axis.width - half)
-        if bar.label and centre - half >= free.get(bar.lane, 0):
-            free[bar.lane] = centre + half + 6
+        half_label = len(bar.label) * LETTER_WIDTH / 2
+        # A label that is wider than its bar goes to the left of it, if there is room.
+        beside = right - left < 2 * half_label < left - 6
+        centre = left - half_label - 3 if beside else (left + right) / 2
+        centre = min(max(centre, half_label), axis.width - half_label)
+        if bar.label and centre - half_label >= next_free_x.get(bar.lane, 0):
+            next_free_x[bar.lane] = centre + half_label + 6
             labels.append(tag("text", bar.label, x=axis.share(centre), y=y))
     yield from labels
 
@@ -160,6 +181,7 @@ def _mark(mark: EventMark, x: str, y: int) -> Html:
 MAX_FULL_INCIDENTS, MAX_RESOURCES = 100, 12
 """The maximum numbers of incidents shown in full, and of resources in a picture."""
 UNKNOWN = Lane("unknown")
+"""The lane for incidents whose node is not known."""
 LEGEND = {
     "decisive": "shows the cause",
     "runs": "runs the resources",
@@ -168,27 +190,33 @@ LEGEND = {
 }
 
 
-def document(account: HistoryReport) -> str:
-    history, incidents = account.history, account.history.incidents
-    chosen = account.chosen or len(incidents)
-    read = f"{words.incident_count(history).capitalize()} in {words.describe_logs(history)}"
-    alone = len(incidents) == 1
-    headline = words.headline(incidents[0], history) if alone else read
-    tone = "" if incidents else "warning" if account.gaps else "good"
-    about = (read if alone else "", words.describe_clock(history), f"hadoctor {__version__}")
+def document(report: HistoryReport) -> str:
+    history, incidents = report.history, report.history.incidents
+    chosen = report.chosen or len(incidents)
+    overview_text = (
+        f"{words.incident_count(history).capitalize()} in {words.describe_logs(history)}"
+    )
+    is_single = len(incidents) == 1
+    headline = words.headline(incidents[0], history) if is_single else overview_text
+    tone = "" if incidents else "warning" if report.gaps else "good"
+    about = (
+        overview_text if is_single else "",
+        words.describe_clock(history),
+        f"hadoctor {__version__}",
+    )
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
-        bullets([*account.gaps, *map(words.describe_skew, history.skews)], "warning"),
+        bullets([*report.gaps, *map(words.describe_skew, history.skews)], "warning"),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
     )
-    parts = [_full_incident(chosen, history)] if alone else []
+    parts = [_full_incident(chosen, history)] if is_single else []
     if incidents[1:]:
         parts = [
             _overview(history, _shown_numbers(chosen, history)),
             _chosen_and_others(chosen, history),
         ]
-    logs = (f"{node}: {', '.join(origins)}" for node, origins in account.origins.items() if origins)
+    logs = (f"{node}: {', '.join(origins)}" for node, origins in report.origins.items() if origins)
     clocks = (_quote_line(line) for skew in history.skews for line in skew.lines)
     parts += (
         collapsible("Inputs", bullets(logs)),
@@ -257,6 +285,7 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
     lanes = _lanes(history, marks, ())
     return join(
         bullets(rows, "list"),
+        # `[:-3]` drops the seconds from the time.
         picture(
             lanes, marks, (), lambda time: words.format_time(time, history)[:-3], chained=False
         ),
@@ -309,6 +338,8 @@ def _lanes(history: History, marks: Sequence[EventMark], bars: Sequence[Bar]) ->
 
 
 def _outage_bars(incident: Incident) -> Iterator[Bar]:
+    """Yields a bar for each outage in the lane of its resource, and bars in the lanes of the nodes on which
+    the resource ran before and after."""
     for name, outages in list(words.outages_by_resource(incident).items())[:MAX_RESOURCES]:
         lane = Lane(name, of_resource=True)
         if outages[0].before:
@@ -316,6 +347,8 @@ def _outage_bars(incident: Incident) -> Iterator[Bar]:
         for outage, until in zip(
             outages, [*(later.earliest for later in outages[1:]), None], strict=True
         ):
+            # If the logs leave the start open by a second or more, the certain part is drawn over the
+            # possible one.
             unsure, label = outage.latest - outage.earliest >= 1, words.format_downtime(outage)
             if unsure:
                 yield Bar(lane, outage.earliest, outage.end, "maybe", label)

@@ -29,6 +29,7 @@ from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.verdict import Loss
 
 CELLS_MAX = 200_000
+"""The size above which no table is drawn; see `picture`."""
 MAX_CONSTRAINTS = 6
 LETTERS = {None: "-"} | {mark: chr(ord("a") + number) for number, mark in enumerate(Mark)}
 """The letter for each mark. page.js gets a row as one letter for its status and one for each node."""
@@ -40,6 +41,7 @@ LEGEND = {
     Mark.UNKNOWN: "on a node whose state is unknown",
 }
 NOWHERE = Cells({})
+"""The cells of a resource that a view does not have."""
 
 
 def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
@@ -47,19 +49,23 @@ def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
     findings."""
     all_views = list(views(cluster))
     columns = cluster.members()
-    listed = rows(cluster.pacemaker) if cluster.pacemaker else []
-    first = all_views[0].cells if all_views else {}
-    known = {row.id for row in listed}
-    listed += [Row(id_, "") for id_ in first if id_ not in known]
+    table_rows = rows(cluster.pacemaker) if cluster.pacemaker else []
+    first_view_cells = all_views[0].cells if all_views else {}
+    known = {row.id for row in table_rows}
+    table_rows += [Row(id_, "") for id_ in first_view_cells if id_ not in known]
     used = (node for view in all_views for cells in view.cells.values() for node in cells.nodes)
     columns |= {node: None for node in used if node not in columns}
-    if not columns and not listed:
+    if not columns and not table_rows:
         return Html()
-    if len(columns) * (len(listed) + len(columns)) > CELLS_MAX:
+    # The table has a cell for each node and resource. The square of the nodes is added so that a cluster
+    # with very many nodes is too large even without resources.
+    if len(columns) * (len(table_rows) + len(columns)) > CELLS_MAX:
         return join(tag("p", "This cluster is too large to draw."), details(cluster))
     names = list(columns)
     heads = (_node_heading(name, all_views, degraded=cluster.degraded) for name in names)
-    body = (_table_row(row, first.get(row.id, NOWHERE), names, flagged) for row in listed)
+    body = (
+        _table_row(row, first_view_cells.get(row.id, NOWHERE), names, flagged) for row in table_rows
+    )
     table = tag(
         "table",
         tag("thead", tag("tr", tag("th", tag("small", "node"), scope="col"), *heads)),
@@ -75,9 +81,9 @@ def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
         tag("div", tag("h2", cluster.name), _controls(all_views), class_="bar"),
         tag("div", *captions, class_="captions", aria_live="polite"),
         tag("div", table, class_="scroll", tabindex=0, role="group", aria_label="Table"),
-        _legend(all_views, listed),
+        _legend(all_views, table_rows),
         details(cluster),
-        _script_data(all_views, listed, names),
+        _script_data(all_views, table_rows, names),
         class_="cluster",
     )
 
@@ -147,14 +153,14 @@ def _mark(element: str, mark: Mark | None) -> Html:
     return tag(element, mark.value, class_=mark.name.lower()) if mark else tag(element)
 
 
-def _legend(all_views: Sequence[View], listed: Sequence[Row]) -> Html:
+def _legend(all_views: Sequence[View], table_rows: Sequence[Row]) -> Html:
     used = {
         mark for view in all_views for cells in view.cells.values() for mark in cells.nodes.values()
     }
     items = [
         join(_mark("span", mark), " ", words) for mark, words in LEGEND.items() if mark in used
     ]
-    if any(row.lines for row in listed):
+    if any(row.lines for row in table_rows):
         items += [
             join(tag("i", class_="order"), "order"),
             join(tag("i", class_="with"), "colocation"),
@@ -162,7 +168,11 @@ def _legend(all_views: Sequence[View], listed: Sequence[Row]) -> Html:
     return bullets(items, "legend")
 
 
-def _script_data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) -> Html:
+def _script_data(
+    all_views: Sequence[View], table_rows: Sequence[Row], columns: Sequence[str]
+) -> Html:
+    """Returns the data from which page.js fills the table when the user switches to another view."""
+
     def letters(cells: Cells) -> str:
         marks = (cells.status, *map(cells.nodes.get, columns))
         return "".join(LETTERS[mark] for mark in marks).rstrip("-")
@@ -172,12 +182,14 @@ def _script_data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequ
         "views": [
             {
                 "key": view.key,
+                # Column 0 has the names of the resources.
                 "lost": columns.index(view.loss.node) + 1 if view.loss else None,
-                "rows": [letters(view.cells.get(row.id, NOWHERE)) for row in listed],
+                "rows": [letters(view.cells.get(row.id, NOWHERE)) for row in table_rows],
             }
             for view in all_views
         ],
     }
+    # A `<` in a name could end the script element.
     text = json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")
     return tag("script", Html(text), type="application/json")
 
@@ -196,14 +208,14 @@ def membership(cluster: DrawnCluster, columns: Mapping[str, NodelistNode | None]
     if corosync is None or not corosync.nodes:
         return
     names = {node.nodeid: name for name, node in columns.items() if node}
-    cut = set(_down_links(cluster))
+    down_links = set(_down_links(cluster))
     for link in sorted({number for node in corosync.nodes for number in node.addresses}):
         cells = []
         for node in columns.values():
             if node is None or link not in node.addresses:
                 cells.append(EMPTY_CELL)
                 continue
-            lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in cut]
+            lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in down_links]
             words = "down" if len(lost) == len(names) - 1 else f"down to {listed(lost)}"
             note = tag("b", words, class_="error") if lost else ""
             cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
@@ -239,7 +251,7 @@ def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
 def _state_cell(cluster: DrawnCluster, name: str, node: NodelistNode | None) -> Html:
     quorums = [first_fact(QuorumState, observer) for observer in cluster.observers]
     status = (
-        next((node for node in cluster.state.nodes if node.name == name), None)
+        next((node_state for node_state in cluster.state.nodes if node_state.name == name), None)
         if cluster.state
         else None
     )
@@ -278,7 +290,8 @@ CHANGES = {
 def loss_result(loss: Loss) -> Piece:
     if loss.unchecked:
         return "warning", "not checked"
-    # No number: the verdict counts a group once, and the table shows each member.
+    # `outcome` would give the number of resources that are down. The verdict counts a group once, while the
+    # table shows each member, so the number would not match the rows.
     return ("error", "outage") if loss.down and loss.running else outcome(loss)
 
 
@@ -306,6 +319,7 @@ def caption(view: View, cluster: DrawnCluster) -> Html:
 
 
 def details(cluster: DrawnCluster) -> Html:
+    """Returns the text below the table: the assumptions, and the result of losing each node."""
     verdict = cluster.verdict
     if verdict is None or verdict.unchecked:
         why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
