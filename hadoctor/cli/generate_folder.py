@@ -119,10 +119,12 @@ def _read_folder(folder_fd: int) -> dict[str, bytes | None]:
             handle = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder_fd)
         except OSError:
             continue
-        with os.fdopen(handle, "rb") as stream:
-            status = os.fstat(handle)
-            if stat.S_ISREG(status.st_mode) and status.st_size < 1 << 20:
+        status = os.fstat(handle)
+        if stat.S_ISREG(status.st_mode) and status.st_size < 1 << 20:
+            with os.fdopen(handle, "rb") as stream:
                 contents[name] = stream.read()
+        else:
+            os.close(handle)
     return contents
 
 

@@ -87,6 +87,15 @@ def test_what_others_have_there_stays(description: Path, tmp_path: Path) -> None
     assert contents(tmp_path) == before
 
 
+def test_a_subfolder_does_not_hinder_an_update(folder: Path, description: Path) -> None:
+    (folder / ".git").mkdir()
+    (folder / "corosync.conf").unlink()
+    done = generate(description, "-o", folder)
+    assert done.returncode == 0, done.stderr
+    assert (folder / ".git").is_dir()
+    assert (folder / "corosync.conf").is_file()
+
+
 def test_what_was_changed_since_stays(folder: Path, description: Path) -> None:
     with (folder / "corosync.conf").open("a") as stream:
         stream.write("# by hand\n")
