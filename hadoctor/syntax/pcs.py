@@ -178,14 +178,6 @@ class Expression(NamedTuple):
     """The number of levels of `rule` elements in this expression, including itself."""
 
 
-def words_in(at: Span) -> list[Word]:
-    """Returns the words of a text that no shell has read, such as a line that pcs prints."""
-    return [
-        Word(shown(match[0]), Span(at.source, at.start + match.start(), at.start + match.end()))
-        for match in re.finditer(rb"[()]|[^\s()]+", at.source.data[at.start : at.end])
-    ]
-
-
 def parse_expression(words: Sequence[Word]) -> Expression:
     """Parses a rule expression, or raises RuleError. `words` is either one word with the whole expression,
     or a word for each of its parts."""

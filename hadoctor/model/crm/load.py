@@ -480,7 +480,7 @@ def check_quoted_references(referring: Iterable[Element]) -> Iterator[ConfigRefu
 # Builds the configuration as one tree, with the objects in their sections.
 
 _PACEMAKER_ESCAPES = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
-"""The text that Pacemaker before 2.1.10 writes in place of each control character in a value."""
+"""The text that Pacemaker before 2.1.8 writes in place of each control character in a value."""
 _TAB = re.compile(rb"\t(?<=\S\t)")
 """A tab that does not indent a line, in a text whose spaces were removed. The pattern starts with the tab
 because that makes the search fast."""

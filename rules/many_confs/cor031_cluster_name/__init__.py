@@ -1,1 +1,1 @@
-"""Part of COR031 cluster-name, until it got a code of its own."""
+"""The rules that compare several clusters, and that the code COR031 (cluster-name) also selects."""

@@ -1,1 +1,1 @@
-"""Part of TOT010 port-overlap, until it got a code of its own."""
+"""The rules that compare several clusters, and that the code TOT010 (port-overlap) also selects."""

@@ -278,11 +278,6 @@ def format_set_id(identity: str) -> str:
     return f"{identity}:" if UNQUOTED_VALUE.match(identity) else f'$id="{identity}"'
 
 
-def resource_reference(node: TreeNode, name: str) -> str:
-    """Returns the id of the resource that a constraint names in the attribute `name`."""
-    return require_value(node.get(name))
-
-
 # XML blocks, for objects that the crm language cannot express.
 
 
