@@ -33,6 +33,7 @@ class Member(NamedTuple):
 
     @property
     def subject(self) -> Subject:
+        """Returns the subject for the node itself."""
         return [subject for subject in self.inputs if isinstance(subject, Subject)][-1]
 
     @property
@@ -50,17 +51,23 @@ class BundleOrigin(NamedTuple):
 
     path: str
     tool: str
+    """The program that made the bundle."""
     node: str
     taken: float
+    """When the node's data was collected, in seconds since the epoch."""
     zone: int
+    """The node's time zone, in seconds east of UTC."""
     cleaned: bool
+    """Whether `sos clean` has replaced the names and addresses."""
     used: bool
+    """Whether the diagnosis uses this data. The report lists the rest as not used."""
 
 
 class RecognisedOutput(NamedTuple):
     """A kind of output that was recognised in pasted text."""
 
     what: str
+    """The name of the kind of output."""
     node: str
     """The node that the output is about; empty if the text does not say."""
 
@@ -92,20 +99,24 @@ class Snapshots(NamedTuple):
     visits: Sequence[NodeResult] = ()
     """How each member was reached over ssh."""
     origins: tuple[BundleOrigin, ...] = ()
+    """For support bundles: where the facts of each node come from."""
     absent: tuple[str, ...] = ()
     """The nodes of the cluster that are in no bundle."""
     unreadable: tuple[Input, ...] = ()
+    """The inputs that could not be read."""
     pasted: Pasted | None = None
     paths: tuple[str, ...] = ()
     """For pasted text: the files that contain a CIB."""
 
     @property
     def live(self) -> bool:
+        """Returns whether the facts come from running nodes, and not from bundles or pasted text."""
         return not self.origins and not self.pasted
 
     @property
     def alone(self) -> bool:
-        """Returns whether a node was asked only about itself."""
+        """Returns whether a node was asked only about itself, as in `local_snapshots`. Its `Subject.saved`
+        is then empty."""
         return not self.members[0].subject.saved
 
 
@@ -121,10 +132,12 @@ class Roster:
 
     def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
         self.asked = tuple(member.name for member in members)
+        """The names of the members. `names` also has those of the unreachable nodes."""
         self.names = (*self.asked, *unreachable)
         self._files = {
             member.subject.saved: member.name for member in members if member.subject.saved
         }
+        """The name of each member, by the name of its saved facts, with which its sources begin."""
         self.aliases = {
             peer.name: self._files[peer.file]
             for cluster in (
@@ -132,6 +145,7 @@ class Roster:
             )
             for peer in (*cluster.members, *cluster.unconfigured)
         }
+        """The member's name for each name under which a node is known."""
         for member in members:
             running = member.facts.get(RunningMap)
             if isinstance(running, RunningMap) and running.own:
@@ -172,6 +186,7 @@ class Roster:
 
 def saved_file_of(at: Span, files: Container[str]) -> str:
     """Returns the file of saved facts, among `files`, that contains a span; empty if none does."""
+    # A source in saved facts is named FILE:ORIGIN, and both parts may contain colons.
     name = at.source.name
     while (name := name.rpartition(":")[0]) and name not in files:
         pass

@@ -46,7 +46,9 @@ class Skipped(NamedTuple):
     name: str
     why: str
     input: str
+    """The name of the input, or group of inputs, on which the rule was skipped."""
     at: Span | None = None
+    """The place that was not checked; None if the reason concerns the whole rule."""
     cut_off: Severity | None = None
     """If the rule had too many findings to list them all: how severe they are."""
     gap: Missing | None = None
@@ -74,6 +76,7 @@ class Baselined(NamedTuple):
 
     path: str
     hidden: int
+    """How many findings the baseline has hidden."""
     gone: tuple[tuple[str, str, str], ...]
     """Path, code and message of each recorded finding that no longer occurs."""
 
@@ -156,7 +159,9 @@ class Report(NamedTuple):
     inputs: tuple[Input, ...]
     findings: tuple[Reported, ...]
     skipped: tuple[Skipped, ...]
+    """The checks that did not run, or ran only in part."""
     broken: tuple[Broken, ...]
+    """The rules that raised an exception."""
     passed: int
     """How many checks passed."""
     suppressed: int
@@ -247,7 +252,8 @@ _SUPPRESSION = (
     r"(?s)hadoctor:\s*(ignore|ignore-file)\[([A-Za-z0-9,\s]*[A-Za-z0-9][A-Za-z0-9,\s]*)\]\s*(.*)"
 )
 _UNTIL = r"(?is)until\b[\s:]*(\S*)|.*?\buntil[\s:]+(\d\S*)"
-"""A date right at the start, or anywhere in the reason, where other words can follow `until`."""
+"""Finds the date in the reason of a suppression. If the reason begins with `until`, the next word is the
+date. Later in the reason, `until` may be prose, so it only counts before a digit."""
 _KEYWORDS = ("ignore", "ignore-file")
 _FOREIGN_KEYWORDS = ("disable", "suppress", "skip", "noqa", "allow")
 """The keywords of other linters."""
@@ -261,6 +267,7 @@ class Suppression(NamedTuple):
     first: int
     """The first line that it applies to; 0 for the whole file."""
     last: int
+    """The last line that it applies to; 0 for the whole file."""
     at: Span
     until: str
     """The last day on which it applies, as ISO date; empty if it does not expire."""
@@ -343,6 +350,7 @@ def apply_suppressions(
             suppression
             for at in _suppressible_spans(item.finding)
             if at.source.name in commented
+            # A suppression for the whole file is stored under line 0.
             for line in (0, at.line)
             for code in (item.code, item.group)
             for suppression in lookup.get((at.source.name, line, code), ())

@@ -37,10 +37,13 @@ class BaselineEntry(NamedTuple):
     message: str
     """The message, which is only for people who read the file."""
     about: list[str]
+    """The objects that the finding is about, from `finding_objects`."""
     places: int
     """The number of places that the finding points to. A finding that has spread to more places is new."""
     fingerprint: str
+    """A hash that identifies the finding, from the function `fingerprint`."""
     surroundings: str
+    """A hash of the lines around the finding, from the function `surroundings`."""
 
 
 def dump(entries: Iterable[BaselineEntry]) -> bytes:
@@ -87,6 +90,7 @@ def _json_problem(error: json.JSONDecodeError) -> str:
 
 def _parse_entry(fields: Mapping[str, Any]) -> BaselineEntry:
     entry = BaselineEntry(*(fields[name] for name in BaselineEntry._fields))
+    # The types of the fields in their order, and then of each item of `about`.
     kinds = (str, str, str, list, int, str, str, *(str for _ in entry.about))
     if not all(map(isinstance, (*entry, *entry.about), kinds)):
         raise TypeError
@@ -129,6 +133,7 @@ def without_known(
                 alike.remove(match)
                 del new[number]
         unmatched = [entry for alike in candidates.values() for entry in alike]
+    # An entry whose finding is still there, but has spread and so counts as new, is not gone.
     spread = {(entry.path, entry.fingerprint) for entry in new.values()}
     missing = (entry for entry in unmatched if (entry.path, entry.fingerprint) not in spread)
     gone = _checked_entries(missing, report, _relative_to(path), checked_paths)
@@ -156,8 +161,8 @@ _MATCHING_PASSES: tuple[
     (lambda entry: (entry.path, entry.fingerprint), _has_not_spread),
     (lambda entry: (entry.path, entry.code), _is_partly_fixed),
 )
-"""The ways to match a finding with an entry, from the closest to the loosest. Each entry hides one
-finding."""
+"""The ways to match a finding with an entry, from the closest to the loosest. Each is a key that must be
+equal for both, and a further test. Each entry hides one finding."""
 
 
 def _relative_to(baseline: str) -> Callable[[str], str]:
@@ -187,11 +192,15 @@ def _find_renamed_files(
     for entry in known:
         if entry.path in vanished:
             owners[entry.fingerprint].add(entry.path)
-    fresh = {(entry.path, entry.fingerprint) for entry in current if entry.path not in old_paths}
-    shared = Counter((old, new) for new, mark in fresh for old in owners[mark])
+    in_new_files = {
+        (entry.path, entry.fingerprint) for entry in current if entry.path not in old_paths
+    }
+    shared = Counter((old, new) for new, mark in in_new_files for old in owners[mark])
     sizes = Counter(entry.path for entry in (*known, *current))
 
     def distance(pair: tuple[str, str]) -> tuple[int, int, tuple[str, str]]:
+        # The best pair of old and new path shares the most findings, and then differs least in their
+        # number.
         return -shared[pair], abs(sizes[pair[0]] - sizes[pair[1]]), pair
 
     renamed: dict[str, str] = {}
@@ -212,6 +221,7 @@ def _checked_entries(
     """Returns the path, code and message of those entries that this run could have found.
 
     A finding is not gone just because its file or rule was not part of this run."""
+    # A checked path covers the files below it (`PATH/`), and the places in saved facts (`PATH:`).
     roots = tuple(f"{relative(path)}{end}" for path in checked_paths for end in "/:")
     uncounted = report.uncounted.inputs if report.uncounted else ()
     unread = {relative(item.path) for item in (*report.unreadable, *uncounted)}
@@ -228,7 +238,8 @@ def _checked_entries(
 
 
 def _is_below_root(roots: tuple[str, ...], path: str) -> bool:
-    """Returns whether a root such as `./` or `../` contains the path."""
+    """Returns whether a root such as `./` or `../` contains the path. A relative path need not begin with
+    such a root, so this compares how many folders each goes up."""
     return any(not root.strip("./") and root.count("../") >= path.count("../") for root in roots)
 
 
@@ -239,6 +250,7 @@ def _is_below_root(roots: tuple[str, ...], path: str) -> bool:
 CONTEXT_BYTES = 400
 """How many bytes around a place are read: a whole CIB can be on one line."""
 _COUNTERS = rb"""\b(?:(?:admin_)?epoch|num_updates|cib-last-written|update-\w+)=["'][^"']*["']"""
+"""The attributes of a CIB that change with every update."""
 _SECRET_NAME = (
     rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
 )
@@ -264,6 +276,8 @@ change when more secrets are added to `util.secret`."""
 
 
 def fingerprint(reported: Reported) -> str:
+    """Returns a hash of a finding's code, its own severity, what it blocks, its first line and its
+    objects."""
     finding = reported.finding
     weight = (
         f"{finding.severity and finding.severity.word} {finding.blocks and finding.blocks.value}"

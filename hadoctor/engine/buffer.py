@@ -29,14 +29,15 @@ class Setup(NamedTuple):
     local: bool
     """Whether the text has a folder, whose other files count too."""
     unused: str
-    """Why the defaults apply although there is a settings file."""
+    """Why the settings files that were found are not used; empty if one is used, or if there is none."""
 
 
 def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
     """Returns the user's settings for a file, or for a text without one. Raises ValueError if they are
     invalid."""
     config = Config() if defaults else discover([path] if path else [])
-    # Site rules never run here. That is not an error, and settings may still name their codes.
+    # Site rules never run here. Their folders are passed as rules that could not be loaded, so that
+    # `select_rules` accepts their codes in the settings. `without_site` then drops them without an error.
     site = [Input(folder, "rule") for folder in config.rules]
     return Setup(
         select_rules(config.select, config.ignore, site).without_site(),

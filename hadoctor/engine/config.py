@@ -65,23 +65,26 @@ class Config(NamedTuple):
     fixable: tuple[str, ...] = ()
     unfixable: tuple[str, ...] = ()
     baseline: str = ""
+    """The path of the baseline file; empty if there is none."""
     rules: tuple[str, ...] = ()
     """The folders with site rules."""
     written: Mapping[str, Any] = {}
     """The table that these values come from."""
     origin: str = NAMED_BY_OPTION
+    """How the file was found: `NAMED_BY_OPTION`, `ABOVE_CWD` or `ABOVE_INPUT`."""
     passed_over: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
     unknown: tuple[str, ...] = ()
     """Settings in the file that this release ignores."""
     counted: tuple[str, ...] = ()
-    """The further kinds of files in a folder whose findings count."""
+    """The setting `count`: the kinds of files in a folder (`folders.KINDS`) whose findings affect the exit
+    code, although by default they do not."""
 
     def settings(self, *, fixes: bool = False) -> Settings:
         """Returns the settings for a run.
 
-        With `fixes`, they include `fixable` and `unfixable`. Repairs leave these out: they are planned from
-        fixes, but have their own limits."""
+        With `fixes`, they include `fixable` and `unfixable`, which turn fixes into advice. Repairs leave
+        these out: they are planned from the edits of fixes, and have their own limits."""
         settings = Settings(
             self.severity,
             self.per_file_ignores,
@@ -105,10 +108,12 @@ def discover(paths: Sequence[str]) -> Config:
     except FileNotFoundError:  # somebody has removed the folder that we are in
         return Config()
     folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in absolute}
+    # The settings files above the inputs, each with the reason why it is not used, once that is known.
     candidates = dict.fromkeys(sorted(filter(None, map(_find_above_input, folders))), "")
     if candidates and not used and (shared := _find_above_input(os.path.commonpath(list(folders)))):
         from hadoctor.util.files import exposure
 
+        # A file that other users can change is not used.
         candidates[shared] = exposure(shared)
         used, origin = None if candidates[shared] else shared, ABOVE_INPUT
     default_reason = f"{used} takes precedence" if used else "it is not above all inputs"
@@ -133,6 +138,7 @@ def find(folder: str) -> str | None:
     while True:
         for name in FILE_NAMES:
             path = os.path.join(folder, name)
+            # A pyproject.toml only counts if it has a table for hadoctor.
             if os.path.isfile(path) and (name == FILE_NAMES[0] or _has_table(path)):
                 return path
         above = os.path.dirname(folder)
@@ -142,7 +148,7 @@ def find(folder: str) -> str | None:
 
 
 def load(path: str) -> Config:
-    """Raises ConfigError for an unreadable file and for invalid settings."""
+    """Loads a settings file. Raises ConfigError for an unreadable file and for invalid settings."""
     from hadoctor.util.compat import TomlError, decode_text, parse_toml
     from hadoctor.util.formats import SETTINGS
 
@@ -160,7 +166,8 @@ def load(path: str) -> Config:
         raise ConfigError(f"{path}: {error}") from error
     if os.path.basename(path) == FILE_NAMES[1]:
         data = _get_table(path, "hadoctor", _get_table(path, "tool", data))
-    # A newer release may have more settings, but not one that looks like a misspelling.
+    # An unknown key may be a setting of a newer release, and is ignored. One that resembles a known key is
+    # kept, so that `parse_config` rejects it as a misspelling.
     unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
     known = {key: value for key, value in data.items() if key not in unknown}
     return parse_config(path, known)._replace(unknown=unknown)

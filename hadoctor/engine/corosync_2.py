@@ -45,6 +45,7 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
         return None
     from hadoctor.collect.inputs.folders import is_local_conf
 
+    # This machine's own corosync.conf is read by the installed release, whatever it was written for.
     installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)
     if installed or not _is_rejected(subject.facts):
         return None
@@ -81,6 +82,7 @@ def _uses_corosync_3(conf: Corosync, keys: set[str]) -> bool:
     from hadoctor.model.schema import schema_for
 
     old = schema_for(COROSYNC_2)
+    # `elsewhere` returns the sections in which a release knows an option of this name.
     newer = (conf.schema.elsewhere(key) and not old.elsewhere(key) for key in keys)
     return any(newer) or conf.text("totem.transport") == "knet"
 
@@ -112,20 +114,21 @@ def with_upgrade(judge: Judge, group: Group, results: Results) -> Results:
 
 
 def _combine_findings(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
-    """Yields the findings for both releases.
+    """Yields the findings for corosync 2 (`older`), and then those that are marked as only for corosync 3.
 
-    A fix is only applied if both have it, since it is not certain which of them will read the file."""
+    A finding that both have is yielded once: as one for corosync 3 if it blocks that release. A fix is only
+    applied if both have it, since it is not certain which of them will read the file."""
     newer_only = {duplicate_key(reported): reported for reported in newer}
     for reported in older:
-        other = newer_only.get(duplicate_key(reported))
-        if other and not other.finding.blocks:
+        counterpart = newer_only.get(duplicate_key(reported))
+        if counterpart and not counterpart.finding.blocks:
             del newer_only[duplicate_key(reported)]
             yield (
                 reported
-                if reported.finding.fix == other.finding.fix
+                if reported.finding.fix == counterpart.finding.fix
                 else _with_manual_fix(reported)
             )
-        elif not other:
+        elif not counterpart:
             yield _with_manual_fix(reported)
     yield from (
         _with_manual_fix(reported)._replace(upgrade=True) for reported in newer_only.values()

@@ -40,7 +40,9 @@ SYNTAX_ERROR_CODES = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020"
 """The rules about lines that corosync cannot read."""
 
 Check = Callable[[bytes], Report]
+"""A function that returns the report on a text."""
 Choice = Callable[[Reported, bytes, bytes], bool]
+"""A function that confirms a fix, given its finding and the text before and after it."""
 
 
 def make_checker(
@@ -103,7 +105,8 @@ def fix(
             if reported.identity not in refused
         ]
         if _has_syntax_errors(report):
-            # A line may only seem useless because another one cannot be read.
+            # A line may only seem useless because another one cannot be read. So fixes that remove lines
+            # come last, and only if unsafe fixes are allowed.
             harmless = [reported for reported in waiting if not _removes_lines(reported)]
             waiting = harmless or (waiting if Applicability.UNSAFE in classes else [])
         batch = non_overlapping(waiting)
@@ -118,12 +121,14 @@ def fix(
         good, bad = _bisect_batch(batch, data, report, check)
         dropped += bad
         refused.update(reported.identity for reported in bad)
-        # If some fixes were dropped, try the others together once more. If none were, but there is
-        # still more than one group, they only fail together: apply the first one.
+        # One group that works is applied. Several groups were only tested separately: if a bad fix has
+        # split them, the next pass tries them together without it. If there is no bad fix, they fail
+        # together, so only the first one is applied.
         if good and (len(good) == 1 or not bad):
             applied += good[0].fixes
             data, report = good[0].data, good[0].report
     else:
+        # The passes are used up, so the fixes that are left count as dropped.
         remaining = (
             reported
             for reported in fixable_findings(report, classes)
@@ -142,6 +147,7 @@ def _has_syntax_errors(report: Report) -> bool:
 
 
 def _removes_lines(reported: Reported) -> bool:
+    """Returns whether a fix removes lines, other than one that corosync cannot read."""
     removed = (
         edit for edit in _edits([reported]) if edit.span.text.count("\n") > edit.text.count("\n")
     )
@@ -159,6 +165,7 @@ def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
     )
 
     def is_conclusive(code: str) -> bool:
+        # A rule with optional facts may find more in another run, in which those are known.
         return code in complete and (rule := rule_of(code)) is not None and not rule.optional
 
     lines = {
@@ -167,6 +174,7 @@ def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
         if unused.codes
         and all(map(is_conclusive, unused.codes))
         and unused.at.source.data == fixed.data
+        # Only a comment that has its line to itself is removed.
         and shown(unused.at.source.line_bytes(unused.at.line)).strip() == unused.at.text.strip()
     }
     if not lines:
@@ -195,16 +203,18 @@ def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:
     old, new = (
         Source("", re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
     )
-    near = [NearbySecrets((source.whole,)) for source in (old, new)]
+    secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
     masked = [shown(source.masked(0, len(source.data))).split("\n") for source in (old, new)]
     unchanged = set(masked[0]).intersection(masked[1])
 
-    def lines(data: bytes, plain: Source, safe: list[str]) -> list[str]:
+    def lines(data: bytes, stripped: Source, masked_lines: list[str]) -> list[str]:
+        """Returns the lines of one text. A line without a secret keeps its original bytes."""
         result = []
         for raw, bare, hidden in zip(
-            shown(data).split("\n"), shown(plain.data).split("\n"), safe, strict=True
+            shown(data).split("\n"), shown(stripped.data).split("\n"), masked_lines, strict=True
         ):
-            line = hidden if hidden in unchanged else near[0].copied(near[1].copied(hidden))
+            # A line that differs between the texts may have a secret that was only recognised in the other.
+            line = hidden if hidden in unchanged else secrets[0].copied(secrets[1].copied(hidden))
             result.append(raw if line == bare else line)
         *ended, last = result
         return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
@@ -252,6 +262,7 @@ def _is_fixable(reported: Reported, classes: frozenset[Applicability]) -> bool:
 def non_overlapping(waiting: list[Reported]) -> list[Reported]:
     """Returns as many fixes as possible that do not touch each other, from top to bottom."""
     chosen: list[Reported] = []
+    # One byte for each offset in the text: 1 if a chosen fix touches it.
     taken = bytearray(max((edit.span.end for edit in _edits(waiting)), default=0) + 1)
     for reported in waiting:
         spans = [(edit.span.start, edit.span.end) for edit in _edits([reported])]
@@ -263,8 +274,8 @@ def non_overlapping(waiting: list[Reported]) -> list[Reported]:
 
 
 def _covering_finding(reported: Reported, waiting: list[Reported]) -> Reported:
-    """Returns a waiting finding that covers this one, or else this one: a misspelt option comes before a
-    missing one."""
+    """Returns a waiting finding whose rule covers this one (`Rule.covers`), or else this one. So the user
+    is asked to correct a misspelt option before being asked to add the option that seems to be missing."""
     for other in waiting:
         rule = rule_of(other.code)
         if rule is not None and other.code != reported.code and reported.within(rule.covers):
@@ -272,8 +283,8 @@ def _covering_finding(reported: Reported, waiting: list[Reported]) -> Reported:
     return reported
 
 
-def _edits(reported: list[Reported]) -> list[Edit]:
-    fixes: list[Fix] = [item.finding.fix for item in reported if item.finding.fix]
+def _edits(findings: list[Reported]) -> list[Edit]:
+    fixes: list[Fix] = [item.finding.fix for item in findings if item.finding.fix]
     return [edit for fix in fixes for edit in fix.edits]
 
 
@@ -287,10 +298,10 @@ def new_errors(before: Report, after: Report) -> set[str]:
 
     blocked = {reported.code for reported in before.findings if reported.finding.blocks}
     blocks = {reported.code for reported in after.findings if reported.finding.blocks}
-    grown = errors(after) - errors(before)
+    added_errors = errors(after) - errors(before)
     # If a syntax error prevented rules from running, they may find more once it is fixed.
     newly_checked = {skipped.code for skipped in before.skipped if skipped.at is None}
-    return {code for code in grown if code not in newly_checked} | (
+    return {code for code in added_errors if code not in newly_checked} | (
         blocks - blocked - newly_checked
     )
 
@@ -303,8 +314,8 @@ def _removed_findings(batch: list[Reported], before: Report, after: Report) -> b
         return Counter(reported.identity for reported in report.findings)
 
     old_counts, new_counts = counted(before), counted(after)
-    # If there are very many findings, not all are listed, so others take the place of the fixed
-    # ones.
+    # A rule stops at `MAX_FINDINGS`. At that limit, findings that were cut off take the place of the fixed
+    # ones, so the count need not fall.
     codes = Counter(reported.code for reported in after.findings)
     return all(
         new_counts[reported.identity] < old_counts[reported.identity]

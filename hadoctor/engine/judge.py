@@ -32,7 +32,9 @@ class Results:
         self.failed: dict[str, Input] = {}
         """The first error of each site rule."""
         self.passed = 0
+        """How many times a rule was applied without a finding."""
         self.checked: set[str] = set()
+        """The codes of the rules that ran to their end."""
 
     def add(self, other: Results) -> None:
         self.found += other.found
@@ -58,10 +60,13 @@ class Judge:
         self._derived = any(
             subject.source and subject.source.file is not subject.source for subject in subjects
         )
+        """Whether any subject is a text that was derived from its file."""
         self._allows = {
             subject.input.path: subject.allows for subject in subjects if subject.allows
         }
+        """By path, the function that tells whether an edit is safe for that file (`Subject.allows`)."""
         self._by_input: dict[tuple[str, frozenset[type]], tuple[Rule, ...]] = {}
+        """The cache of `_applicable`."""
 
     @cached_property
     def nodes(self) -> AnswerCache:
@@ -70,6 +75,7 @@ class Judge:
         return AnswerCache()
 
     def results(self, group: Group) -> Results:
+        """Applies the rules of a group's scope to its facts."""
         results, facts = Results(), group.facts
         if isinstance(facts, Unknown):
             names = self.rules.names(group.scope)
@@ -78,6 +84,7 @@ class Judge:
         name, prefix, gaps = group.name, group.prefix, facts.get(Gaps)
         ignored = [self.settings.ignored(member.input.path) for member in group.members]
         rules = self._applicable(group.scope, facts)
+        # A rule is not run at all if the settings ignore it for every file of the group.
         if all(ignored):
             rules = tuple(rule for rule in rules if not all(map(rule.within, ignored)))
         for rule in rules:
@@ -114,6 +121,7 @@ class Judge:
                 cut_off = (
                     _highest_severity(into.found[old_count:], rule) if answer == CUT_OFF else None
                 )
+                # The gap is recorded below, so it is not recorded here too.
                 if answer != gap:
                     into.skipped.append(
                         Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
@@ -144,7 +152,8 @@ class Judge:
         if derived:
             from hadoctor.syntax.derived import relocate_finding
 
-            # A secret that a variable has supplied is near the finding only in the derived text.
+            # A secret that a variable has supplied is next to the finding only in the derived text. So the
+            # finding is redacted there, before it is moved to the user's file.
             finding = relocate_finding(redact_finding(finding))
         fix, allows = finding.fix, self._allows.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
@@ -154,8 +163,8 @@ class Judge:
         return redact_finding(finding)
 
     def kept(self, findings: list[Reported], group: Group) -> list[Reported]:
-        """Returns the findings without those that the settings ignore, or that do not hold for such an
-        input."""
+        """Returns the findings without those that the settings ignore, and those that `Subject.keeps`
+        rejects, as for an excerpt."""
         for keeps in filter(None, (member.keeps for member in group.members)):
             findings = [reported for reported in findings if keeps(reported.code, reported.finding)]
         return [reported for reported in findings if not self.settings.ignores(reported)]
@@ -192,12 +201,13 @@ Answer = Finding | Unchecked | Unknown | RuleCrash
 
 
 def applies(rule: Rule, facts: Facts) -> bool:
-    """Returns whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
-    counted as skipped."""
+    """Returns whether this kind of input can have the facts that the rule needs. If not, the rule does not
+    apply, and is not counted as skipped."""
     foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
     if not foreign:
         return True
-    # Facts that only a node can supply do not count.
+    # The rule still applies if all those facts are optional, and the input can have at least one of the
+    # facts that the rule reads from files, if it reads any.
     from_files = {
         name
         for name, kind in rule.needs.items()
@@ -269,8 +279,8 @@ def _with_things(finding: Finding, arguments: dict[str, Any]) -> Finding:
 
 
 def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
-    """Returns whether the rule finds nothing in samples of its facts. Returns False if the samples are the
-    whole facts."""
+    """Returns whether the rule finds nothing in samples of its facts (`Rule.samples`), so that it need not
+    run on the whole facts. Returns False if the samples are the whole facts."""
     samples = {parameter: sample(arguments[parameter]) for parameter, sample in rule.samples}
     if all(arguments[parameter] is sample for parameter, sample in samples.items()):
         return False
@@ -297,13 +307,16 @@ class AnswerCache:
 
     def __init__(self) -> None:
         self._known: dict[tuple[object, ...], tuple[Facts, str, tuple[Answer, ...]]] = {}
+        """By rule and facts: the facts, prefix and answers of the first node that the rule ran on."""
         self._sources: dict[tuple[str, Source], Source] = {}
+        """The renamed copies of sources, by their new prefix and their original."""
 
     def ask(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
         """Yields the answers of a rule for a node. The names of the node's sources begin with `prefix`."""
         key = (rule.code, *(_fact_key(facts.get(kind)) for kind in rule.needs.values()))
         if key not in self._known:
-            # Keeping the facts ensures that no other fact gets the same id.
+            # The key contains the `id()` of facts. Storing the facts keeps them alive, so that Python
+            # cannot give the same id to another one.
             self._known[key] = facts, prefix, tuple(apply_rule(rule, facts))
         _, first_prefix, answers = self._known[key]
         for answer in answers:
@@ -327,6 +340,8 @@ class AnswerCache:
         return Span(known, at.start, at.end)
 
     def _finding(self, finding: Finding, first: str, prefix: str) -> Finding:
+        """Returns the finding with all its spans moved from the node with the prefix `first` to that with
+        `prefix`."""
         notes = tuple(
             note._replace(at=self.named(note.at, prefix, first)) for note in finding.notes
         )
@@ -348,6 +363,8 @@ def _fact_key(fact: object) -> object:
 # share are merged.
 
 Key = tuple[str, str, str, str]
+"""What is equal for the same finding on several nodes: the code, the message, the name of the source
+without the node's prefix, and the text at the finding's place."""
 
 
 def sort_key(reported: Reported) -> tuple[str, int, str]:
@@ -374,6 +391,7 @@ def deduplicate(findings: Iterable[Reported], clusters: Iterable[Iterable[str]])
     files: dict[str, int] = {}
     for reported in kept:
         files.setdefault(reported.finding.at.source.name, len(files))
+    # The files stay in the order of their first findings. Within a file, position and code decide.
     return sorted(
         kept, key=lambda reported: (files[sort_key(reported)[0]], *sort_key(reported)[1:])
     )
@@ -385,16 +403,18 @@ def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> li
     `nodes` has the prefix of each node's sources. A finding that differs from node to node has a different
     message."""
     prefixes = tuple(nodes)
-    by_name: dict[str, str | None] = {}
+    prefix_by_source: dict[str, str | None] = {}
     first_index: dict[Key, int] = {}
     duplicates: dict[int, list[Reported]] = {}
     kept: list[Reported] = []
     for reported in findings:
         at = reported.finding.at
         name = at.source.name
-        if name not in by_name:
-            by_name[name] = next((prefix for prefix in prefixes if name.startswith(prefix)), None)
-        prefix = by_name[name]
+        if name not in prefix_by_source:
+            prefix_by_source[name] = next(
+                (prefix for prefix in prefixes if name.startswith(prefix)), None
+            )
+        prefix = prefix_by_source[name]
         if prefix is None:
             kept.append(reported)
             continue
@@ -403,7 +423,7 @@ def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> li
         number = first_index.setdefault(key, len(kept))
         if number == len(kept):
             kept.append(reported)
-        elif by_name[kept[number].finding.at.source.name] != prefix:
+        elif prefix_by_source[kept[number].finding.at.source.name] != prefix:
             duplicates.setdefault(number, []).append(reported)
         else:
             kept.append(reported)  # twice on one node
@@ -417,10 +437,10 @@ def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> li
 
 
 def best_informed(first: Reported, *others: Reported) -> Reported:
-    """Returns, of the same finding on several nodes, the version with the most sources.
+    """Returns, of the same finding on several nodes, the version that points to the most sources.
 
-    Each node knows that an action failed, but only one has its log. The result also gets the notes that
-    only the first node was asked for."""
+    For example, each node knows that an action failed, but only one has its log. The result also gets the
+    notes of `first` that it lacks, as some things are asked only on the first node."""
     best = max((first, *others), key=lambda reported: _count_sources(reported.finding))
     if best is first:
         return first

@@ -23,6 +23,8 @@ _TABLE = os.path.join(os.path.dirname(__file__), "old_names.txt")
 
 
 class _Rename(NamedTuple):
+    """What an old name in the table stands for now."""
+
     place: str
     """The present place, as module:name or module:Class.member."""
     keywords: dict[str, str]
@@ -40,6 +42,7 @@ class _MovedModules(MetaPathFinder, Loader):
 
     def exec_module(self, module: ModuleType) -> None:
         successor = import_module(self._successors[module.__name__])
+        # Copies the public names.
         vars(module).update(item for item in vars(successor).items() if item[0][0] != "_")
         _add_old_names(module, self._renames[module.__name__])
 

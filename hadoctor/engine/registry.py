@@ -24,7 +24,8 @@ from hadoctor.rule import Rule, group_code
 from hadoctor.util.package_data import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
-"""Plans for several nodes are made at once, and none may see a module that is half loaded."""
+"""Held while a rule's module is imported. Plans for several nodes are made in parallel threads, and no
+thread may see a module that is half loaded."""
 SITE_PACKAGE = "hadoctor_site"
 """The package of the site rules, if any were loaded. Its attributes are the rules, by code."""
 
@@ -57,7 +58,9 @@ class RuleFile(NamedTuple):
 
     code: str
     family: str
+    """The name of its folder directly below `rules/`."""
     stem: str
+    """The name of its file without `.py`."""
     path: str
     scope: str = COROSYNC
     """What the rule checks: one of `hadoctor.facts.subject.SCOPES`."""
@@ -167,6 +170,7 @@ class RuleSelection:
     ) -> None:
         self._files = tuple(chosen)
         self.site = {entry.rule.code: entry for entry in site if isinstance(entry, SiteRule)}
+        """The site rules, by code."""
         self.unloaded = tuple(entry for entry in site if isinstance(entry, Input))
         """The site rules that could not be loaded."""
         self._loaded = (*loaded, *((entry.scope, entry.rule) for entry in self.site.values()))

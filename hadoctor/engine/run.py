@@ -66,11 +66,12 @@ def run(
 
     all_inputs = tuple(with_parts(inputs))
     subjects = tuple(item for item in all_inputs if isinstance(item, Subject))
+    # The configuration of the local node is checked against the release that the node has.
     if not any(subject.language == NODE and not subject.saved for subject in subjects):
         subjects = tuple(corosync_2.for_its_release(subject, targets) for subject in subjects)
     if any(subject.language == NODE for subject in subjects):
         subjects = with_reasons(subjects, routes or {}, source)
-    seen = list(
+    report_inputs = list(
         dict.fromkeys(item.input if isinstance(item, Subject) else item for item in all_inputs)
     )
     judge, total = Judge(rules, settings, subjects), Results()
@@ -83,13 +84,14 @@ def run(
     assumptions = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
     for group in group_subjects(subjects, settings.platform):
         if isinstance(group, Input):
-            seen.append(group)
+            report_inputs.append(group)
             continue
         results = _judge_group(judge, group)
         if assumptions:
             downgrade_assumed(results, assumptions, targets, settings)
         total.add(results)
-        # The findings of saved nodes may still be merged.
+        # The findings of saved nodes are not final yet: `deduplicate` may merge them with those of other
+        # nodes.
         if early and not any(member.saved for member in group.members):
             early(_unsuppressed(deduplicate(results.found, ()), by_file))
         if group.scope == FLEET:
@@ -99,7 +101,8 @@ def run(
     kept, suppressed, unused = engine.apply_suppressions(
         deduplicate(total.found, nodes), suppressions, None
     )
-    # A suppression in a template may be for the text that is rendered from it.
+    # A suppression in a template may be meant for the text that is rendered from it, so it is not reported
+    # as unused. Malformed and expired ones, which have no codes here, still are.
     templated = {
         subject.input.path
         for subject in subjects
@@ -112,7 +115,7 @@ def run(
     return Report(
         __version__,
         _common_targets(subjects, targets)._replace(**dict(releases)),
-        (*seen, *rules.unloaded, *total.failed.values()),
+        (*report_inputs, *rules.unloaded, *total.failed.values()),
         tuple(kept),
         tuple(total.skipped),
         tuple(total.broken),
@@ -234,7 +237,8 @@ def downgrade_assumed(
 
 
 def _assumes_release(reported: Reported, targets: Targets) -> bool:
-    """Returns whether another release would accept this, and the user has not ruled that out."""
+    """Returns whether another release would accept what the finding reports, and the user has not chosen a
+    release."""
     data = reported.finding.data
     if not isinstance(data, ForOlderRelease | ForNewerRelease):
         return reported.upgrade
@@ -274,7 +278,8 @@ def with_uncounted(
         Skipped(broken.code, broken.name, f"the rule failed: {broken.error}", broken.input)
         for broken in uncounted.broken
     )
-    # The parts of one file can be in both runs, with the same comments.
+    # The configurations in one file can be split between both runs, which then see the same comments. Such
+    # a comment is only unused if it is unused in both.
     places = {(comment.at.source.name, comment.at.line) for comment in uncounted.unused}
     shared_paths = {item.path for item in report.inputs} & {item.path for item in uncounted.inputs}
     unused = (
@@ -292,6 +297,7 @@ def with_uncounted(
         ),
         skipped=(
             *report.skipped,
+            # A cut-off in an uncounted file must not appear in `Report.cut_off`.
             *(skipped._replace(cut_off=None) for skipped in uncounted.skipped),
             *failed,
         ),
@@ -305,8 +311,8 @@ def with_uncounted(
 # Rules run no program, so they get the answers as a fact. If all resources run, nothing is asked or loaded.
 
 SCHEDULER_TIMEOUT = 15.0
-"""The timeout in seconds for all nodes together. A search usually reaches its maximum number of runs long
-before."""
+"""The timeout in seconds for all nodes together. The search for a reason runs crm_simulate repeatedly, and
+usually reaches its limit of runs long before this one."""
 LARGE_CIB_SIZE, LARGE_CIB_TIMEOUT = 200_000, 3.0
 """The size in bytes above which the runs on a CIB are slow, and the timeout in seconds for such a CIB."""
 
@@ -332,7 +338,9 @@ class _ReasonFinder:
 
     def __init__(self) -> None:
         self._until = time.monotonic() + SCHEDULER_TIMEOUT
+        """The deadline for all searches, on the monotonic clock."""
         self._known: dict[object, Reasons] = {}
+        """The reasons that were found, by CIB, quorum and questions."""
 
     def explained(
         self, subject: Subject, route: SshRoute | None, source: tuple[str, ...]
@@ -364,7 +372,8 @@ class _ReasonFinder:
         if not has_status(file):
             return subject
         cib, taken = file.source.data.lstrip(), subject.facts.get(Taken)
-        # The copies of the nodes differ in their counters.
+        # Each node's copy of the CIB has its own counters in the `<cib>` tag, so the key begins after that
+        # tag.
         key = cib.partition(b"<configuration")[2], cluster.quorate, questions
         if key not in self._known:
             limit = LARGE_CIB_TIMEOUT if len(cib) > LARGE_CIB_SIZE else SCHEDULER_TIMEOUT
@@ -382,7 +391,8 @@ class _ReasonFinder:
 def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question]:
     """Yields the questions for the scheduler, the most urgent first.
 
-    Among resources that wait for each other, the first one has the reason."""
+    If stopped resources wait for each other, the reason lies with the one at the start of the chain, which
+    `WaitFinder.firsts` finds. So only that one is asked about."""
     from hadoctor.facts.reasons import Question, WaitFinder
 
     stopped = {
@@ -395,11 +405,14 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
     for state in by_resource(cluster):
         if state.unpromoted and state.wanted and state.id in pacemaker.resources:
             yield Question(state.id, promoted=True)
+    # Resources without failures come first.
     independent = [id_ for id_ in idle if firsts[id_] == id_]
     yield from map(Question, sorted(independent, key=lambda id_: bool(stopped[id_].failures)))
+    # If the start of a chain is not meant to run, one of the resources that wait for it is asked about.
     waiting = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].wanted}
     yield from map(Question, waiting.values())
-    # A user who starts one of these resources again should know if it is also banned.
+    # Finally, the resources that somebody has stopped and that a constraint may ban. A user who starts one
+    # of them again should know that it is also banned.
     banning = (
         location for location in pacemaker.locations if location.rules or (location.score or 0) < 0
     )

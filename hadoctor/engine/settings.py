@@ -13,11 +13,15 @@ class Settings(NamedTuple):
     """Which findings are reported, how severe they are, and which ones may be fixed."""
 
     severity: Mapping[str, Severity] = {}
+    """The user's severities, by the code of a rule or group."""
     per_file_ignores: Mapping[str, tuple[str, ...]] = {}
+    """The ignored codes, by a pattern for paths."""
     per_object_ignores: Mapping[str, tuple[str, ...]] = {}
+    """The ignored codes, by a pattern for the names of resources or nodes."""
     platform: str = "auto"
     profile: str = "default"
     fixable: tuple[str, ...] = ()
+    """The codes whose fixes may be applied; empty for all."""
     unfixable: tuple[str, ...] = ()
 
     def ignored(self, path: str) -> tuple[str, ...]:
@@ -71,6 +75,7 @@ class Settings(NamedTuple):
         """Returns the finding with its configured severity. A fix that must not be applied remains as
         advice."""
         finding = reported.finding
+        # Every code starts with the empty prefix.
         allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
         if finding.fix and not allowed:
             finding = finding._replace(fix=guided(finding.fix.title))
@@ -87,6 +92,7 @@ USUAL_IN_A_LAB = (
 )
 """The rules about shortcuts that are usual in a lab, and with which a cluster still runs."""
 CRITICAL_FAMILIES = ("FEN", "QUO", "SEC")
+"""The families whose warnings are errors in the profile `strict`."""
 
 
 def profile_severity(profile: str, reported: Reported) -> Severity:

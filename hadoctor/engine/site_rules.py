@@ -55,6 +55,7 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
         del sys.modules[name]
     invalidate_caches()
     old_names.install()
+    # The rules become attributes of the package, where `registry.rule_of` looks for them.
     by_code = vars(_register_package(SITE_PACKAGE))
     results: list[SiteRule | Input] = []
     for number, folder in enumerate(dict.fromkeys(folders)):
@@ -102,7 +103,8 @@ def _load(path: Path, name: str) -> SiteRule:
         raise _InvalidError("name the file like acme001_token_too_low.py, or a helper like _x.py")
     code = path.stem.partition("_")[0].upper()
     for family in FAMILIES:
-        # Settings, root causes and repairs all select rules by prefix.
+        # Settings, root causes and repairs all select rules by prefix, and would take this one for
+        # built-in.
         if code.startswith(family):
             raise _InvalidError(f"codes that start with {family} are reserved for built-in rules")
     if why := RULE.refusal_of_text(path.read_text("utf-8", "replace")):
@@ -124,6 +126,7 @@ def _load(path: Path, name: str) -> SiteRule:
     scope = getattr(module, "SCOPE", None) or _infer_scope(rule)
     if scope not in SCOPES:
         raise _InvalidError(f"SCOPE must be one of {', '.join(SCOPES)}")
+    # `@rule` gives the first layer to a rule that names none and has no built-in prefix.
     layer = _LAYERS.get(scope, rule.layer) if rule.layer == LAYERS[0] else rule.layer
     rule = rule._replace(check=_validating(rule.check), layer=layer, since="")
     return SiteRule(str(path), scope, rule)
@@ -178,6 +181,7 @@ def _is_well_formed(answer: object) -> bool:
         isinstance(answer, Finding)
         and all(isinstance(text, str) for text in (answer.message, answer.why))
         and all(isinstance(at, Span) for at in (answer.at, *(note.at for note in answer.notes)))
+        # This raises an exception for anything that is not a `Thing`.
         and all(thing.kind.value for thing in answer.about)
         and isinstance(answer.severity, Severity | None)
         and isinstance(answer.fix, Fix | None)
@@ -234,7 +238,8 @@ def why_unsafe(path: str) -> str:
 def _trust_entry(settings: str) -> bytes:
     """Returns the line for a settings file in the list of trusted files.
 
-    A link to a trusted file is not trusted, because the rules are looked up next to the link."""
+    Links are resolved in the folder, but not in the file's own name. The rules are looked up next to the
+    settings file, so a link to a trusted file could load other rules, and is not trusted."""
     folder, name = os.path.split(settings)
     return os.fsencode(os.path.join(os.path.realpath(folder), name))
 

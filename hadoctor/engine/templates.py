@@ -20,7 +20,9 @@ from hadoctor.syntax.derived import origin
 
 
 def judge_template(judge: Judge, group: Group, template: Template) -> Results:
-    # Readings are compared by the places in their own texts.
+    """Returns the results for a template: its own findings, and those that its readings agree on."""
+    # A judge without subjects leaves each finding in the text of its reading, where `Agreement` needs it.
+    # The findings are moved to the template at the end.
     in_place = Judge(judge.rules, judge.settings, ())
     template_results = _judge_groups(in_place, [group])
     readings = [_judge_reading(in_place, reading.subject) for reading in template.readings]
@@ -35,8 +37,8 @@ def judge_template(judge: Judge, group: Group, template: Template) -> Results:
         *agreement.findings([reading.found for reading in readings]),
     )
     total = Results()
-    for partial in (template_results, *readings):
-        total.add(partial)
+    for results in (template_results, *readings):
+        total.add(results)
     total.found = [
         reported._replace(finding=judge.placed(reported.finding, derived=True))
         for reported in findings
@@ -73,8 +75,10 @@ class _Ranges:
         ordered = sorted(ranges)
         self._starts = [start for start, _ in ordered]
         self._ends = list(accumulate((end for _, end in ordered), max))
+        """For each range, the largest end among it and all ranges that start before it."""
 
     def overlaps(self, start: int, end: int) -> bool:
+        """Returns whether any range overlaps this one. An empty range counts as the one offset `start`."""
         number = bisect_left(self._starts, max(end, start + 1))
         return number > 0 and self._ends[number - 1] > start
 
@@ -84,6 +88,7 @@ class Agreement:
 
     def __init__(self, template: Template) -> None:
         self._template = template
+        # See `Template.unknown`, `Template.near` and `Reading.included`.
         self._unknown, self._near = _Ranges(template.unknown), _Ranges(template.near)
         self._included = [_Ranges(reading.included) for reading in template.readings]
 
@@ -108,7 +113,7 @@ class Agreement:
             number, first = next(iter(versions.items()))
             if self._is_agreed(first.finding.at, number, set(versions)):
                 finding = _common_finding([reported.finding for reported in versions.values()])
-                # No program reads the template itself.
+                # If only the rendered text is ever loaded, nothing in the template itself blocks a program.
                 blocks = None if self._template.rendered else finding.blocks
                 yield first._replace(finding=finding._replace(blocks=blocks))
 
@@ -132,11 +137,14 @@ class Agreement:
         return [skip for skip in first if all(skip in other for other in others)]
 
     def _is_agreed(self, at: Span, number: int, reporting: set[int]) -> bool:
-        """Returns whether several readings report a finding, including all that contain its place."""
+        """Returns whether several readings report a finding, including all that contain its place.
+
+        `at` is its span in the reading `number`. `reporting` has the numbers of the readings that report
+        it."""
         place = self._template.readings[number].place(at)
         needed = {
-            n
-            for n, included in enumerate(self._included)
+            index
+            for index, included in enumerate(self._included)
             if place is None or included.overlaps(place.start, place.start)
         }
         return len(reporting) > 1 and needed <= reporting
@@ -152,6 +160,7 @@ class Agreement:
         )
         if at is None:
             return True
+        # A finding for corosync 3 does not count inside a condition on the version.
         if reported.upgrade and any(
             "version" in condition for condition in self._conditions_at(at)
         ):
@@ -160,7 +169,9 @@ class Agreement:
             return not self._unknown.overlaps(at.start, at.start)
         conditions = self._conditions_at(at)
         for note, place in zip(reported.finding.notes, notes, strict=True):
-            # Conditions may exclude each other, or keep a line to one round of its loop.
+            # The finding is dropped if a note is under other conditions, which may exclude those of the
+            # finding. It is also dropped if the note is the same line in another round of a loop, as a
+            # condition may keep that line to one round.
             repeated = (
                 place and _contains(place, at) and not _contains(note.at, reported.finding.at)
             )
@@ -174,6 +185,8 @@ class Agreement:
     def _conditions_at(self, at: Span) -> dict[str, bool]:
         """Returns the conditions under which a span is part of the text."""
         branches = self._template.branches
+        # Each branch is a pair of its offset and its conditions. The last one that starts at or before the
+        # span applies.
         return branches[max(0, bisect_right(branches, at.start, key=lambda branch: branch[0]) - 1)][
             1
         ]
@@ -187,6 +200,7 @@ def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
     """Returns the finding with the placeholders instead of their stand-in names."""
 
     def restore(text: str) -> str:
+        # `collect/inputs/templates/placeholders.py` makes up these names, such as `zqa1z`.
         return re.sub(r"zq[a-z]\d+z", lambda word: reading.names.get(word[0], word[0]), text)
 
     return finding._replace(

@@ -34,24 +34,27 @@ def with_upgrade(
     """Returns the report with its `upgrade` filled in.
 
     `targets` must name a distribution. `limits` describes what else was not checked."""
-    judge = _UpgradeChecker(targets, rules, settings)
+    checker = _UpgradeChecker(targets, rules, settings)
     configurations = [subject for subject in report.subjects if subject.language != NODE]
     files: list[Subject] = []
     nodes: dict[str, list[Subject]] = {}
-    # The first configuration in a file brings the others with it.
+    # Only the first configuration of each file is taken: reading it again also yields the others, as its
+    # `parts`.
     for subject in {
         configuration.input.path: configuration for configuration in reversed(configurations)
     }.values():
+        # The configurations of a node have the node's releases as their targets, and not the distribution.
         of_node = not (subject.targets or targets).distribution
         (nodes.setdefault(subject.saved, []) if of_node else files).insert(0, subject)
     names = {file.input.path for file in files}
-    changes = judge.changes(
+    changes = checker.changes(
         files, [reported for reported in report.findings if location_key(reported)[1] in names]
     )
+    # A change that several nodes need is listed once.
     shared: dict[tuple[object, ...], Change] = {}
     for node_subjects in reversed(nodes.values()):
-        for change in judge.changes(
-            node_subjects, judge.findings(_read_for_target(node_subjects, targets))
+        for change in checker.changes(
+            node_subjects, checker.findings(_read_for_target(node_subjects, targets))
         ):
             shared.setdefault((change.reported.code, change.reported.finding.message), change)
     changes += shared.values()
@@ -63,7 +66,7 @@ def with_upgrade(
         tuple(sorted(changes, key=lambda change: -change.reported.severity)),
         tuple(_missing_inputs(report)),
         tuple(dict.fromkeys(unchecked)),
-        needs_stop=judge.needs_stop,
+        needs_stop=checker.needs_stop,
         other_errors=sum(location_key(error) not in listed for error in errors),
     )
     return report._replace(upgrade=upgrade)
@@ -75,12 +78,14 @@ class _UpgradeChecker:
     def __init__(self, targets: Targets, rules: RuleSelection, settings: Settings) -> None:
         self.targets, self.rules, self.settings = targets, rules, settings
         self.needs_stop = False
+        """Whether a checked file moves from corosync 2 to 3, whose nodes cannot be in one cluster."""
 
     def findings(self, subjects: Sequence[Subject]) -> Sequence[Reported]:
         return run(subjects, self.rules, DEFAULTS, self.settings).findings
 
     def changes(self, subjects: Sequence[Subject], findings: Sequence[Reported]) -> list[Change]:
-        """Returns those `findings` for the target that matter for the upgrade."""
+        """Returns those `findings` for the target that matter for the upgrade: the warnings and errors that
+        the current releases do not have."""
         today = {subject.input.path: subject for subject in self._today(subjects)}
         known = {
             (*location_key(reported), reported.severity)
@@ -93,7 +98,8 @@ class _UpgradeChecker:
             if reported.severity > Severity.INFO
             and (
                 (*location_key(reported), reported.severity) not in known
-                # The current release may be wrongly assumed, or the node may be half upgraded.
+                # These count even if the current release has them too: that release may be wrongly assumed,
+                # or the node may be half upgraded.
                 or reported.finding.blocks
                 or isinstance(reported.finding.data, ForOlderRelease)
             )
@@ -130,7 +136,8 @@ class _UpgradeChecker:
             or any(edit.span.source.data != source.data for edit in fix.edits)
         ):
             return not self._leaves_corosync_2(today)
-        # The fixed text must not pass as one for a newer release.
+        # The releases are marked as chosen by the user. Otherwise the fixed text could be recognised as one
+        # for a newer release, and be checked against that.
         pinned = Targets(*(target._replace(origin="chosen") for target in today.targets))
         fixed = today._replace(read=apply(source.data, list(fix.edits)))
         before, after = _read_again(today, pinned), _read_again(fixed, pinned)
@@ -200,6 +207,7 @@ def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> 
     if not any(subject.language == NODE for subject in report.subjects):
         languages = {configuration.language for configuration in configurations}
         for language, what in ((COROSYNC, "corosync.conf"), (PACEMAKER, "the CIB")):
+            # Proxmox VE has no Pacemaker, so no CIB is expected.
             if language not in languages and not (language == PACEMAKER and name.startswith("pve")):
                 yield f"{what}, which is not among the files"
     if used and dropped_agents.unlisted:

@@ -61,10 +61,13 @@ _NON_LOG_NAME = re.compile(
 )
 """Reports that quote logs, and other files that are stored next to logs."""
 _TIME_ZONE_FILE = re.compile(r"timedatectl.*|(?:basic-environment|ntp|systemd)\.txt")
+"""The files of a support bundle that may state the node's time zone."""
 _SYSTEM_FOLDER = re.compile(r"(?:^|/)(?:etc|var|usr|sos_commands|proc|sys|run)(?:/|$)")
+"""Matches a path inside the copy of a node's file system, or of an sos report's command output."""
 _NODE_SUBFOLDER = re.compile(
     r"(?:^|/)(?:(?:var/log|etc|sos_commands)(?:/.*)?|logs?|pacemaker|corosync)$"
 )
+"""The end of a path that lies below the folder of its node, such as `/var/log/pacemaker`."""
 _MAX_METADATA_SIZE = 8 * MIB
 _MAX_GAPS = 10
 
@@ -89,6 +92,7 @@ def read_log_files(
         for scan, (_, folder, _) in zip(scans, reader.places, strict=True)
     ]
     node_logs = sort_by_node(logs, reader.names, now)
+    # The inputs that have a log with at least one dated line. Every other input gets an explanation.
     with_lines = {place[0] for scan, place in zip(scans, reader.places, strict=True) if scan.text}
     for path in (path for path in dict.fromkeys(paths) if path not in with_lines | reader.done):
         if with_lines and basename(path) == "corosync.conf":
@@ -101,6 +105,8 @@ def read_log_files(
         gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
     if nodes and not any(log.events for log in nodes.values()):
         gaps.append("these logs have no known message of a cluster")
+    # Each file of saved facts adds one message to the gaps, although it was read. Any further one is a
+    # failure.
     failed = len(reader.gaps) > len(reader.saved)
     return Logs(
         [nodes[name] for name in sorted(nodes)], gaps, node_logs.skipped, failed, reader.files
@@ -115,13 +121,19 @@ class _LogReader:
         self.places: list[tuple[str, str, bytes]] = []
         """For each log: the input that contains it, the folder of its node, and its first bytes."""
         self.names: dict[str, str] = {}
+        """The node names by node ID, from every corosync.conf that was found."""
         self.zones: dict[str, int] = {}
+        """The UTC offset in seconds, by the folder of the node."""
         self.saved: list[NodeLog] = []
+        """The logs that come from files of saved facts, and so bypass the scanner."""
         self.gaps: list[str] = []
+        """Messages about what could not be read."""
         self.files: list[str] = []
+        """The value for `Logs.files`."""
         self.done: set[str] = set()
         """The inputs that already have a message in `gaps`."""
         self._input = ""
+        """The path of the input that is being read."""
 
     def read(self, path: str, *, alone: bool) -> None:
         """Reads one input. `alone` means that it is the only one, so the names of its files need no
@@ -140,6 +152,8 @@ class _LogReader:
                 regular = stat.S_ISREG(status.st_mode)
                 if stat.S_ISCHR(status.st_mode) and path != "-":
                     raise UnpackError("not a regular file")
+                # The budget limits unpacking by the packed size. A pipe has no size, so a fixed one is
+                # assumed.
                 budget = UnpackBudget(
                     min(status.st_size, archive.PACKED_MAX) if regular else 100 * MIB
                 )
@@ -161,8 +175,10 @@ class _LogReader:
     def _entries(
         self, entries: Iterator[ArchiveEntry], prefix: str, budget: UnpackBudget | None, depth: int
     ) -> None:
-        """Reads the entries of an archive or folder. `budget` is None in a folder, where each file has its
-        own."""
+        """Reads the entries of an archive or folder.
+
+        `budget` is None in a folder, where each file has its own. `depth` counts the nested archives around
+        the entries."""
         for entry in entries:
             name, base = prefix + entry.name, basename(entry.name)
             if entry.kind != "file" or not entry.size or len(name) > 1024:
@@ -180,6 +196,7 @@ class _LogReader:
                     self._beside(
                         name, b"".join(entry.content) if entry.size < _MAX_METADATA_SIZE else b""
                     )
+                # Near the top of the input, a log may have any name, so the content decides.
                 elif (
                     not in_node_tree
                     and entry.name.count("/") < 3
@@ -200,18 +217,22 @@ class _LogReader:
         *,
         by_content: bool,
     ) -> None:
-        """Reads one file. `by_content` means that its name does not identify it as a log."""
+        """Reads one file, whose modification time is `written`. `by_content` means that its name does not
+        identify it as a log."""
         content = self._counted(packed, budget)
         head = next(content, b"")
         content = chain((head,), content)
+        # The magic number of zstd.
         if head.startswith(b"\x28\xb5\x2f\xfd"):
             raise UnpackError("the compression method is not supported: unpack it first")
+        # The byte order marks of UTF-16.
         if head.startswith((b"\xff\xfe", b"\xfe\xff")):
             content = (text.encode() for text in iterdecode(content, "utf-16", "replace"))
         if b'"hadoctor-facts' in head[:200]:
             self._saved(name, content)
         elif basename(name) == "corosync.conf":
             self._beside(name, head)
+            # It is listed as an empty log, so that `_explain_missing_log` sees its first bytes.
             self.places.append((self._input, "", head[:2048]))
             self.scanner.add(name, ())
         elif not by_content or has_times(head):
@@ -242,7 +263,7 @@ class _LogReader:
         """Reads the log lines in a file of saved facts."""
         from hadoctor.collect.inputs import snapshot
         from hadoctor.collect.inputs.language import SIZE_MAX
-        from hadoctor.facts.node.log import Log as LogFact
+        from hadoctor.facts.node.log import Log
         from hadoctor.facts.serialize import LoadError
 
         data = bytearray()
@@ -254,12 +275,14 @@ class _LogReader:
             node = snapshot.load(bytes(data))
         except LoadError as error:
             raise UnpackError(str(error)) from error
-        log = node.facts.get(LogFact)
-        if not isinstance(log, LogFact) or not log.events:
+        log = node.facts.get(Log)
+        if not isinstance(log, Log) or not log.events:
             raise UnpackError(
                 f"these saved facts have no log lines; give the output of '{EXPORT_COMMAND}'"
             )
-        # The lines are read again, as their events lack values that tell causes apart.
+        # The saved events were parsed without `history=True`, and so lack the values by which `hadoctor
+        # history` tells causes apart. Their lines are therefore parsed again. The dictionary is an ordered
+        # set: one line can have several events.
         lines = {
             (
                 Record(event.time, event.line, event.program, event.pid, event.number),
@@ -300,6 +323,7 @@ def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
         return (
             f"no log in this folder; for the files of a journal, use '{EXPORT_COMMAND} -D FOLDER'"
         )
+    # The magic number of systemd's journal files.
     if head.startswith(b"LPKSHHRH"):
         return f"a binary journal; give the output of '{EXPORT_COMMAND} --file FILE'"
     if re.search(rb"(?m)^\[ *\d+\.\d{6}\] ", head):

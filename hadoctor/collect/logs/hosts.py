@@ -46,7 +46,9 @@ class ScannedLog(NamedTuple):
     place: str
     """The node to assume if the lines name none: the name of the log's folder, or the running node."""
     zones: Zones = ()
+    """The UTC offsets that the node reports, or that a file next to the log states."""
     live: bool = False
+    """Whether the log was fetched from a running node."""
 
 
 class Logs(NamedTuple):
@@ -60,7 +62,8 @@ class Logs(NamedTuple):
     incomplete: bool = False
     """Whether an input or a node could not be read."""
     files: Sequence[str] = ()
-    """The paths that the logs in folders may have."""
+    """The paths that the log files may have. `hadoctor history` refuses to overwrite them with its
+    output."""
 
 
 def node_names(conf: bytes) -> dict[str, str]:
@@ -89,6 +92,7 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
             for host, line in zip(line_hosts, lines, strict=True)
             if host and _is_from_cluster(line)
         }
+    # Hosts that never log for a cluster daemon are outsiders, unless such a daemon mentions them.
     outsiders = (
         set().union(*hosts).difference(*members.values()) if any(members.values()) else set()
     )
@@ -132,7 +136,8 @@ def _is_from_cluster(line: ScannedLine) -> bool:
 
 
 def _line_hosts(lines: Sequence[ScannedLine]) -> list[str]:
-    """Returns the host of each line. A line without a host gets the host of the previous line."""
+    """Returns the host of each line. A line whose host is missing or `-` gets the host of the previous
+    line."""
     hosts = [_short_name(known_host(line.record.host))[:64] for line in lines]
     host = next((name for name in hosts if name not in ("", "-")), "")
     for index, name in enumerate(hosts):
@@ -152,16 +157,18 @@ def _nodes_by_host(
     `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
     outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
     spellings = {_short_name(name).lower(): name for name in listed}
-    place = spellings.get(_short_name(log.place).lower())
+    listed_place = spellings.get(_short_name(log.place).lower())
     nodes = {}
     for host in hosts:
         hostname = host or (next(iter(members)) if len(members) == 1 else "")
         name = spellings.get(hostname.lower())
-        # The name of a node need not be that of its host.
+        # A node's name can differ from its host name. So the name of the running node or of the folder is
+        # used if the line has no host, or if no other host logs for the cluster there. In that second case,
+        # a folder only counts if corosync.conf lists its name and not the host's.
         if not hostname or (
-            (log.live or (place and not name)) and list(members) in ([], [hostname])
+            (log.live or (listed_place and not name)) and list(members) in ([], [hostname])
         ):
-            name = place or log.place
+            name = listed_place or log.place
         nodes[host] = name or (
             "" if hostname in outsiders and hostname != _short_name(log.place) else hostname
         )
@@ -186,6 +193,7 @@ def _build_node_log(
         ]
         records = (record for kind, record in records_by_kind if kind == FOUND)
         if origin == JOURNAL:
+            # The journal is not a text file in which the user could look up a line number.
             records = (record._replace(number=0) for record in records)
         node_events += read_events(origin, records, zone or 0, history=True)
         marks = [(kind, record.time) for kind, record in records_by_kind if kind != FOUND]
@@ -196,7 +204,10 @@ def _build_node_log(
 
 
 def _covered_ranges(origin: str, marks: Iterable[tuple[str, float]]) -> list[CoveredPeriod]:
-    """Returns the time ranges in which a log has lines without a long silence."""
+    """Returns the time ranges in which a log has lines without a long silence.
+
+    `marks` has the kind and the time of each line with which the scanner has marked the start (`FIRST`) or
+    the end (`LAST`) of such a range."""
     ranges: list[CoveredPeriod] = []
     for kind, time in marks:
         if ranges and (
@@ -223,8 +234,10 @@ def _skipped_ranges(origin: str, marks: Sequence[tuple[str, float]]) -> Iterator
 Zones = Sequence[tuple[float, int]]
 """UTC offsets over time, sorted: pairs of a local time and the offset then, in seconds east of UTC."""
 _SCANNED_LINE = re.compile(r"(\d{1,12})(.)(.*)")
+"""A line of `Scan.text`: its line number, the character for its kind, and its text."""
 _MAX_DISORDER = 45 * DAY
-"""How much later than the next line a line may be, and still be from the same year."""
+"""How much later than the next line a line may be, and still be from the same year. `_add_years` puts a
+line that is even later into the year before."""
 _YEAR = re.compile(r"\b2\d{3}\b")
 
 
@@ -242,6 +255,7 @@ def date_lines(scans: Sequence[Scan], now: float) -> list[list[ScannedLine]]:
     """Returns the lines of each log, with the missing years added."""
     logs = [list(_parse_lines(scan)) for scan in scans]
     stated_times = sorted(filter(None, map(_stated_time, logs)))
+    # The median, so that one log with a wrong year does not misdate the others.
     anchor = stated_times[len(stated_times) // 2] if stated_times else 0
     return [
         _add_years(lines, _latest_possible_time(lines, scan.written, anchor, now))
@@ -252,8 +266,9 @@ def date_lines(scans: Sequence[Scan], now: float) -> list[list[ScannedLine]]:
 def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     """Returns the time zones for those lines of one node that state none.
 
-    A message that appears in two logs is the best evidence, because the journal can be printed in any zone.
-    `known` are the zones that the node itself reports."""
+    The best evidence is a message that appears in two logs, once with a zone and once without: the
+    difference between its times is the offset. The zones that other lines state are the last resort,
+    because journalctl can print in any zone. `known` are the zones that the node itself reports."""
     with_zone = [line for line in lines if line.stamp.zone is not None]
     if len(with_zone) == len(lines) and known:
         return known
@@ -271,8 +286,10 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
             and counts[key := _message_key(line)] == 1
         ):
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
+            # No time zone is more than 14 hours from UTC.
             inferred += [(line.record.time, zone)] if abs(zone) <= 14 * 3600 else []
-    # A periodic message that only one log has kept can match another of its kind.
+    # A periodic message can be paired with another occurrence of itself, which gives a wrong offset. So an
+    # offset only counts if at least three pairs, or half of all pairs, show it.
     frequency = Counter(zone for _, zone in inferred)
     inferred = [
         pair
@@ -308,9 +325,10 @@ def _stated_time(lines: Sequence[ScannedLine]) -> float:
     if full := next((line for line in reversed(lines) if line.stamp.year), None):
         return full.stamp.wall(0)
     for line in reversed(lines):
-        inside = wall_time(line.record.line) if _YEAR.search(line.record.line) else None
-        # Messages also mention days that are long past.
-        if inside and inside - DAY < (wall := line.stamp.wall(inside + 30 * DAY)):
+        mentioned = wall_time(line.record.line) if _YEAR.search(line.record.line) else None
+        # The line gets the year that puts it at most 30 days after the date in its message. If it is then
+        # more than a day before that date, the date is long past and says nothing about the year.
+        if mentioned and mentioned - DAY < (wall := line.stamp.wall(mentioned + 30 * DAY)):
             return wall
     return 0
 
@@ -318,13 +336,15 @@ def _stated_time(lines: Sequence[ScannedLine]) -> float:
 def _latest_possible_time(
     lines: Sequence[ScannedLine], written: float, anchor: float, now: float
 ) -> float:
-    """Returns an upper bound for the time of a log's last line.
+    """Returns an upper bound for the time of a log's last line, from which `_add_years` derives the years.
 
-    Copying a file changes its modification time `written`. So `anchor`, a time from the other logs, takes
-    precedence, unless this log was rotated before that time."""
+    Copying a file changes its modification time `written`. So `anchor`, a time from the other logs (0 if
+    there is none), takes precedence, unless this log was rotated before that time."""
     if not anchor:
         return (written or now) + DAY
+    # A rotated log was last modified before the anchor, and within a day of its last line.
     rotated = lines and written < anchor and written - lines[-1].stamp.wall(written + DAY) < DAY
+    # Any other log ends within half a year (183 days) of the anchor, and not far in the future.
     return written + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _MAX_DISORDER)
 
 
@@ -341,6 +361,9 @@ def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]
 
 def _message_key(line: ScannedLine) -> tuple[int, str]:
     """Returns a key that is equal for the same message in all logs, whatever their time zones."""
+    # Time zones differ by whole quarter hours, so the remainder is the same in all of them. Only the end of
+    # the message is compared, as each log has its own prefix, and pacemaker.log appends details after ` |
+    # `.
     return int(line.record.time) % QUARTER_HOUR, line.record.line.partition(" | ")[0].rstrip()[-24:]
 
 
@@ -383,12 +406,15 @@ def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = F
     if not match or not (match["day"] or match["clock"]):
         raise ValueError(text)
     clock = f"{(match['clock'] or '00:00').zfill(5)}{match['second'] or ':00'}"
-    written = (match["zone"] or "").replace("utc", "z").upper()
+    zone_text = (match["zone"] or "").replace("utc", "z").upper()
+    # A date without a year is taken to be at most 30 days after the end of the logs.
     day, latest = match["day"], last + zone + 30 * DAY
     if day in (None, "today", "yesterday"):
         near = (now if day else last) + zone - DAY * (day == "yesterday")
         day = f"{datetime.fromtimestamp(near, timezone.utc):%Y-%m-%d}"
-    timed = parse_stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{written} ")
+    # `parse_stamp` reads timestamps of logs, so the name of a month is cut to three letters.
+    timed = parse_stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{zone_text} ")
+    # `clock` is HH:MM:SS. The last test rejects minutes and seconds above 59.
     if not timed or not timed.wall(latest) or max(clock[3], clock[6]) > "5":
         raise ValueError(text)
     when = timed.wall(latest) - (zone if timed.zone is None else timed.zone)
@@ -409,7 +435,7 @@ class Period(NamedTuple):
         """Returns the start and the end in seconds since the epoch, with 0 for an open end."""
         until = parse_moment(self.until, now, zone, last, end=True) if self.until else 0
         if self.since and _is_time_of_day(self.until):
-            # Two times of day belong to the same night.
+            # An `until` without a day is the first such time after `since`, as in 23:00 to 01:00.
             since = parse_moment(self.since, now, zone, last)
             until = parse_moment(self.until, now, zone, since, end=True)
             return since, until + DAY * (until < since)
@@ -423,8 +449,10 @@ class Period(NamedTuple):
         Files are read completely if a limit depends on the time at which they end, which is not known
         yet."""
         since, until = self.limits(now, 0, now)
+        # Moving the end of the logs back by more than a year shows whether the limits depend on it.
         if not live and (since, until) != self.limits(now, 0, now - 400 * DAY):
             return 0, 0
+        # A `since` without a day may mean the day before.
         margin = MARGIN * (2 if _is_time_of_day(self.since) else 1)
         return max(0, since - margin), until and until + margin
 

@@ -42,6 +42,8 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             section, node = text.lower(), ""
         elif listed := parse_nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
+            # pcs lists corosync's view of the nodes under a heading of its own. Only Pacemaker's view
+            # counts.
             node_states += () if "corosync" in section else listed
         elif resources.take(text, indent, node):
             continue
@@ -50,8 +52,8 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         elif match := re.match(r"Node:? ([\w.-]+)", text):
             node = match[1]
         elif node and (match := re.match(rf"{MIGRATION_THRESHOLD} fail-count=(\w+)", text)):
-            last = re.search(_CAPTURED_TIME, text)
-            age = seconds_between(last[1], updated[1]) if last and updated else None
+            last_failure = re.search(_CAPTURED_TIME, text)
+            age = seconds_between(last_failure[1], updated[1]) if last_failure and updated else None
             counts.append(
                 FailCount(match[1], node, score(match[3]) or 0, score(match[2]) or 0, age)
             )
@@ -154,7 +156,7 @@ def parse_failure(entry: str) -> Failure | None:
         code,
         meaning,
         "" if reason == "none" else reason,
-        # The line may be cut off within this word.
+        # The line may be cut off within the word `complete`, so any beginning of that word counts.
         "complete" if "complete".startswith(status.strip()) else status.strip(),
         interval,
         when[0] if when else "",
@@ -169,7 +171,10 @@ def _first_group(text: str, pattern: str) -> str:
 
 def _exit_reason(text: str, *, enclosed: bool) -> str:
     """Returns the exit reason of an action. Pacemaker 2.1.2 writes `because '…'`; later releases use
-    parentheses."""
+    parentheses.
+
+    `enclosed` means that the text begins inside the parentheses, as in `could not be executed (Timed Out:
+    reason)`."""
     if because := _first_group(text, r"^\)? because '(.*)"):
         return because.removesuffix("'")
     return _first_group(text, "^: (.*)" if enclosed else r"^ \((.*)").removesuffix(")")
@@ -240,8 +245,11 @@ _ROLES = {
     **dict.fromkeys(("Slave", "Slaves"), "Unpromoted"),
 }
 _PROBE_FAILURE_CODES = {"not installed": 5, "invalid parameter": 2}
+"""The OCF exit codes of a failed probe, by the flag that crm_mon prints after the resource."""
 _MAX_DEPTH = 2
+"""How deeply containers can be nested: a group inside a clone."""
 _MAX_MEMBERS = 50
+"""The most members to which `ResourceListParser.all` expands one instance of a group."""
 
 
 class _Container(NamedTuple):
@@ -250,7 +258,9 @@ class _Container(NamedTuple):
     id: str
     kind: str
     child: str
+    """The ID of the cloned resource, which follows a clone's ID in brackets; otherwise empty."""
     flags: frozenset[str]
+    """The words in parentheses on the container's line, such as `unmanaged`."""
     indent: int
 
 
@@ -259,9 +269,12 @@ class ResourceListParser:
 
     def __init__(self) -> None:
         self.unfit: list[Failure] = []
+        """The failed probes, for `ClusterState.unfit`."""
         self._found: list[ResourceState] = []
         self._open: list[_Container] = []
+        """The containers that the next resource may belong to, the outermost first."""
         self._empty = False
+        """Whether the innermost container has no member yet. The next resource is then its first."""
 
     def take(self, entry: str, indent: int, node: str) -> bool:
         """Reads an entry, and returns whether it is about resources. `node` is the node under which it is
@@ -293,8 +306,10 @@ class ResourceListParser:
             )
 
     def _enter(self, match: re.Match[str], indent: int) -> None:
+        """Opens the group, clone or bundle on a line that matches `CONTAINER`."""
         words = match["kind"]
         kind = "group" if "Group" in words else "clone" if words.endswith("Set") else "bundle"
+        # A group with an instance number, such as `g:0`, is inside the clone that is open.
         cloned = kind == "group" and plain(match["id"]) != match["id"]
         self._open = self._open[: _MAX_DEPTH - 1] if cloned else []
         flags = _flags(match.string[match.end() :])
@@ -314,6 +329,8 @@ class ResourceListParser:
                 self.unfit.append(Failure(name, "probe", node, _PROBE_FAILURE_CODES[flag], flag))
 
     def _primitive(self, match: re.Match[str], indent: int, node: str) -> None:
+        """Adds the resource on a line that matches `PRIMITIVE`, and closes the containers that it is not
+        in."""
         name, remainder = match["id"], match.string[match.end() :]
         while self._open and not self._empty and not _is_member(self._open[-1], name, indent):
             self._open.pop()
@@ -326,6 +343,8 @@ class ResourceListParser:
         nodes = [word for word in words if word not in _ROLES and word not in marks]
         nodes = nodes if "[" in remainder else nodes[:1]
         nodes = [] if role == "Stopped" else nodes or [node or UNKNOWN_NODE]
+        # The replicas of a bundle are named BUNDLE-0, BUNDLE-1 and so on, and are recorded under the
+        # bundle's ID. Their remote connections have the same names, and keep them.
         if self._open and re.fullmatch(r"\d+", name.removeprefix(f"{self._open[0].id}-")):
             replica = self._open[0].kind == "bundle" and "pacemaker:remote" not in match["agent"]
             name = self._open[0].id if replica else name
@@ -401,6 +420,7 @@ _OPENING_ENTRIES = (
     CONTAINER,
     FAILURE_START,
 )
+"""The entries that are distinctive enough to begin a pasted status."""
 _LATER_ENTRIES = (
     NODE_LIST,
     CLONE_INSTANCES,
@@ -411,12 +431,14 @@ _LATER_ENTRIES = (
     r"[\w.-]{1,200}: (?:(?:in)?active|failed|unknown|activating)/|[\w.-]{1,200}: O(?:n|ff)line$",
     r"[\w#.:-]{1,200}\s{1,80}: |\(\d+\) \w+:",
 )
+"""The entries that only count once a status has begun."""
 _AGENT = r"\((?:ocf|stonith|systemd|lsb|service):"
 _WRAPPED = (
     r".{0,300}\b(?:call|status|exit-?reason|last-rc-change|queued|exec|completed|last-failed|origin"
     r"|fail-count|last-failure)=|.{0,200}(?:\d\d:\d\d:\d\d \d{4}(?:'| after |$)|(?:with|WITHOUT) quorum$)"
     r"|(?:Started|Stopped|FAILED|Master|Slave|Promoted|Unpromoted)\b|[\w. -]{0,300}\]$|[\w().-]{1,64}$"
 )
+"""The lines that look like the rest of a wrapped entry."""
 
 
 def _any_of(*patterns: str) -> str:

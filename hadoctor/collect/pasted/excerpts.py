@@ -37,8 +37,10 @@ _UNIQUE_LINES = {
     SBD: r"(?m)^(SBD_\w+)=",
     HOSTS: r"(?m)^(127\.0\.0\.1)\s",
 }
-"""Patterns for the lines that a configuration has only once. A part that repeats one is another version."""
+"""Patterns for the lines that a configuration has only once. A part that repeats one is another version of
+the configuration, so `_join_parts` leaves it out."""
 _FILTERING_COMMAND = re.compile(r"\||\b(?:head|tail|e?grep)\b|\bshow +\S")
+"""A command that prints only some of a configuration."""
 _ENDS_IN_A_NAME = re.compile(r"\s*(?:property|rsc_defaults|op_defaults) .*\s[\w-]+\s*")
 """A statement that was cut off after a name. In these statements, the crm shell prints a value after each
 name."""
@@ -52,6 +54,7 @@ class PastedConfig(NamedTuple):
     notation: str
     data: bytes
     whole: bool
+    """Whether the configuration is complete, and not an excerpt."""
 
     def read(self, source: Source, targets: Targets) -> Subject | Input:
         """Parses the configuration. `source` is its text, under the name that findings use."""
@@ -71,6 +74,8 @@ class PastedConfig(NamedTuple):
 
 
 def _is_not_blocking(_code: str, finding: Finding) -> bool:
+    """Returns whether a finding is kept for an excerpt of Pacemaker's configuration. One that says that the
+    configuration is rejected is dropped, as the missing lines may be its only cause."""
     return finding.blocks is None
 
 
@@ -104,6 +109,8 @@ def _join_parts(path: str, reader: Reader, parts: Sequence[Part]) -> PastedConfi
         is_cut = is_cut or has_gaps or bool(_FILTERING_COMMAND.search(part.command))
         commands.append(part.command)
         lines += [""] * (part.line - 1 - len(lines)) + repaired
+    # A corosync.conf counts as complete if it has the three main sections, or if it has `totem` and the
+    # commands that printed it are known.
     if notation == CONF and not (all(commands) and "totem" in seen):
         is_cut = is_cut or not seen >= {"totem", "nodelist", "quorum"}
     # Without the command that printed it, a crm configuration may be incomplete.
@@ -127,6 +134,7 @@ def _repair_corosync(lines: list[str]) -> tuple[list[str], bool]:
         code, begins = _strip_comment(line), bool(re.match(_UNIQUE_LINES[CONF], line))
         if has_gaps and begins and depth > 0:
             break  # A brace was left out.
+        # Whether this is text between the sections (only if there are gaps), or after the last one.
         outside = depth <= 0 and not begins and (has_gaps or number > starts[-1]) and code.strip()
         if (
             GAP.match(line)
@@ -138,10 +146,12 @@ def _repair_corosync(lines: list[str]) -> tuple[list[str], bool]:
         depth += code.count("{") - code.count("}")
         kept.append(line)
         last = code or last
-    # If the last section is closed, a missing brace is damage.
+    # If the text ends with a closing brace and has no gaps, it was not cut off. A brace that is still
+    # missing is then a mistake in the file, and is left for the rules to report.
     open_ended = depth > 0 and (has_gaps or last != "}")
     lacks_start = any(re.search(r"[{}]|\w: \S+$", _strip_comment(line)) for line in lines[:first])
     is_cut = has_gaps or open_ended or lacks_start or any(map(GAP.match, lines))
+    # No real file nests nine sections, so more braces are never added.
     return kept + ["}"] * (min(depth, 9) if open_ended else 0), is_cut
 
 
@@ -182,6 +192,7 @@ def _is_whole(statement: list[str]) -> bool:
 
 
 def _keep_lines(lines: list[str]) -> tuple[list[str], bool]:
+    """Returns the lines unchanged, and whether a marker shows that some are missing."""
     return lines, any(map(GAP.match, lines))
 
 
@@ -216,7 +227,8 @@ def config_to_check(
     advice = sh("hadoctor diagnose {}", f"./{argument}" if argument.startswith("--") else argument)
     note = f"{path}: not checked: {unchecked}; run: {advice}" if unchecked else ""
     if isinstance(parsed, Subject) and _has_commands(parsed, lines):
-        # The parser for shell sessions has already left out the output of the commands.
+        # The parser for shell sessions has already left out the output of the commands, so `parsed` can be
+        # used as it is.
         return (
             MixedInput(parsed._replace(allows=allow_no_edit), note)
             if unchecked
@@ -241,6 +253,7 @@ def _has_commands(subject: Subject, lines: Sequence[str]) -> bool:
     """Returns whether the configuration was typed, and not printed."""
     if not NOTATIONS[subject.input.kind].commands:
         return False
+    # The prompt of the crm shell, a `crm configure` command other than `show`, or a here-document.
     changes = re.compile(r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|<<")
     return "pcs" in NOTATIONS[subject.input.kind].programs or any(map(changes.search, lines))
 
@@ -263,6 +276,8 @@ def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[LocatedPart
     sentences = [line for line in outside if PROSE.match(line)]
     if sentences and commands:
         return True
+    # `Subject.read` is set if the text was damaged and has been restored. Sentences alone do not count
+    # then.
     return subject.read is None and (
         len(sentences) > 1 or any(sentence[-1] in ":?" for sentence in sentences)
     )

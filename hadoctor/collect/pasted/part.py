@@ -39,6 +39,7 @@ class PartData(NamedTuple):
     facts: Mapping[type, Any] = {}
     """Ready-made facts, for output that no probe reads in this form."""
     log: str = ""
+    """The log lines in the part."""
 
 
 class Reader(NamedTuple):
@@ -91,9 +92,12 @@ _INLINE_FENCE = re.compile(r"(?i)\A(?:\[code(?:=\w{1,20})?\]|```|<pre>)|(?:\[/co
 _EMPHASIZED = re.compile(r"(\*\*|\*|`)(?=[\w\[])[^*`]+\1\Z")
 """A whole line in bold, in italics or as code."""
 _SPACES = {0xA0: " ", 0x202F: " ", 0x200B: None, 0xFEFF: None, 0: None}
+"""Replaces no-break spaces with blanks, and removes zero-width spaces, byte order marks and NULs."""
 _HOST = re.compile(r"@(\w[\w.-]*)|^\[?(\w[\w.-]*)(?::[~/]| [~/])")
+"""The host in a prompt such as `root@node1`, `node1:~` or `[node1 ~]`."""
 _CRM_PROMPT = re.compile(r"crm\(\w+(?:/([\w.-]+))?\)([\w ]{0,40})# ?")
 _WRAPPER = re.compile(r"(?:sudo(?: -\w+)* +)?(?:/(?:usr/)?s?bin/)?")
+"""What may precede the name of a command: sudo and the folder of the program."""
 _COMMAND = re.compile(
     r"(?:pcs|crm|pvecm|ha-manager|systemctl|journalctl|drbdadm|ip|sbd) +-{0,2}[a-z]"
     r"|(?:crm_|corosync-|cibadmin|stonith_admin)[\w-]*(?: -|\Z)|(?:cat|less|more|tail|head|grep) .*/"
@@ -101,6 +105,7 @@ _COMMAND = re.compile(
 _SENTENCE = re.compile(
     r"(?i) (?:is|are|says|shows|gives|the|on|of|output|returns|reports)(?![\w=-])|\.\Z"
 )
+"""Words and endings that show that a line talks about a command, as in `pcs status shows this`."""
 
 
 class Prompt(NamedTuple):
@@ -147,5 +152,6 @@ def parse_prompt(line: str, is_known: Callable[[str], object]) -> Prompt | None:
     # Output has labels that are named like commands, as in `sbd: active/enabled`.
     if not prompt_text and re.match(r"\S+:|[^\s=]+=", command):
         return None
+    # In a prompt such as `node1#`, the word is the host, unless it names the shell or the user.
     name = re.match(r"([A-Za-z][\w.-]*) ?# ?\Z", prompt_text)
     return Prompt(name[1] if name and not re.match("(?:ba)?sh|root", prompt_text) else "", command)

@@ -20,7 +20,8 @@ TERMINAL_WIDTHS = (80, 132)
 MAX_STRAY_LINES = 3
 """How many unknown lines in a row a part may have, if it continues after them."""
 CACHE_SIZE = 4096
-"""How many lines are cached. Short lines cost the most for their size, and repeat often."""
+"""For how many lines the kind and the command are cached. A text of many short lines is the slowest to
+match for its size, and such lines repeat often."""
 
 
 class _PartKind(NamedTuple):
@@ -117,10 +118,14 @@ def _take_part(
 
     `asked` means that the command that printed the part is known, so the part may have any line."""
     part_lines, end = [lines[start]], start + 1
+    # `joined` counts the wrapped lines that were appended to the last line. `padding` counts the blank
+    # lines that have yet to replace wrapped lines.
     joined = padding = 0
     while end < len(lines) and not _ends_part(line := lines[end]):
         before, wrapped = lines[end - 1], False
         if line and not kind.has(line):
+            # The line begins another kind of part. That ends this one, unless it is a stray line in the
+            # middle of a known command's output.
             if _kind_begun_by(line):
                 if not asked or not before or not _continues_after(kind, lines, end):
                     break
@@ -135,7 +140,7 @@ def _take_part(
             joined, padding = joined + 1, padding + 1
         else:
             if kind.reader.notation and not part_lines[-1].endswith("\\"):
-                # The statements of a configuration keep their line numbers.
+                # Blank lines replace the joined ones, so that later statements keep their line numbers.
                 part_lines += [""] * padding
                 padding = 0
             part_lines.append(line)

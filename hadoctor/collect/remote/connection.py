@@ -48,17 +48,23 @@ class Connection:
     def __init__(self, route: SshRoute, program: str) -> None:
         self.route = route
         self.lost: LostError | None = None
+        """Why the connection has ended; None while it is open."""
         self._program = agent_source(program)
         self._numbers = itertools.count()
         self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | LostError]] = {}
+        """The queue for the answer to each pending request, by the request's number."""
         self._outbox: SimpleQueue[bytes | None] = SimpleQueue()
+        """The data to write to the process. None closes its input."""
         self._ready = threading.Event()
+        """Set when Python runs on the node, or when the connection has ended."""
         self._exited = threading.Event()
         self._lock = threading.Lock()
         self._printed = bytearray()
+        """The output that is not an answer; see `_record_output`."""
         self._password_sent = False
         try:
-            # In its own session, ssh survives Ctrl-C, and tells the node that our input has ended.
+            # In a session of its own, ssh does not get the terminal's Ctrl-C. It thus lives to tell the
+            # node that our input has ended, which makes the agent clean up.
             self._process = subprocess.Popen(
                 route.command(),
                 stdin=subprocess.PIPE,
@@ -109,8 +115,8 @@ class Connection:
         return value
 
     def close(self) -> None:
-        """Closes the connection, and gives the agent a moment to finish. The agent also finishes without
-        ssh."""
+        """Closes the connection, and gives the agent a moment to finish. If ssh is ended before that, the
+        agent still finishes, because its input or its heartbeats stop."""
         self.end(
             LostError(ConnectionFailure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
@@ -128,7 +134,8 @@ class Connection:
         self._outbox.put(None)
         # `Popen.wait` with a timeout polls, and notices the exit up to 50 ms late.
         if not self._exited.wait(grace) and self._process.poll() is None:
-            # SIGKILL would stop the agent from cleaning up: without ssh, this process is the agent itself.
+            # SIGTERM, not SIGKILL: on the route to this machine there is no ssh, so the process is the
+            # agent itself, which must be able to clean up.
             with suppress(OSError):
                 os.killpg(self._process.pid, signal.SIGTERM)
         for answers in waiting:
@@ -153,6 +160,7 @@ class Connection:
             for line in self._lines():
                 if self._ready.is_set() and line:
                     self._deliver(line)
+                # Python has started on the node, and now waits for the agent's source.
                 elif line.endswith(READY.encode()):
                     self._outbox.put(self._program)
                     self._printed.clear()
@@ -211,6 +219,7 @@ class Connection:
             raise invalid_data_error("too much data")
         if self.route.password is None or self._ready.is_set():
             return
+        # Only the new data is searched, with enough before it to find a prompt that came in two pieces.
         if PROMPT.encode() in self._printed[-len(data) - len(PROMPT) + 1 :]:
             if self._password_sent:
                 raise LostError(ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password")
@@ -350,6 +359,7 @@ _KNOWN_FAILURES = (
         "check its power, its network and its firewall",
     ),
 )
+"""Rows of a pattern, the kind of failure, the reason and a hint. `{}` in a hint is the ssh command."""
 _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 """sshd drops connections if many come at once (MaxStartups), as they do on a jump host."""
 

@@ -30,6 +30,7 @@ def standalone_script(module: str) -> bytes:
 
 
 def _one_line_program(sources: dict[str, str], start: str) -> bytes:
+    """Returns one line of Python that runs the loader on `sources`, and then the statement `start`."""
     code = f"{module_source(LOADER)}\nmain({list(sources.items())!a})\n{start}"
     return f"exec({code!a})\n".encode("ascii")
 
@@ -50,8 +51,10 @@ def module_sources(program: str) -> dict[str, str]:
 
 
 def _imported_modules(name: str) -> Iterator[str]:
+    """Yields the modules of hadoctor that a module imports at its top level."""
     for module, names in _IMPORT.findall(module_source(name)):
         yield module
+        # In `from package import name`, the name may be a module too.
         if getattr(find_spec(module), "submodule_search_locations", None):
             yield from filter(
                 find_spec, (f"{module}.{member}" for member in re.findall(r"\w+", names))

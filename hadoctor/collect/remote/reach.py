@@ -45,6 +45,7 @@ class Connections:
         self._program = program
         self._password = password
         self._accepted: bool | None = None
+        """Whether sudo accepted the password on the first node that tried it; None until then."""
         self._trying = threading.Lock()
         self._all: list[Connection] = []
 
@@ -75,6 +76,8 @@ class Connections:
             if not decided.is_set():
                 route, outcome = self._with_known_key(route, decided)
                 results.put((route, outcome))
+                # A route that connects after another one has won is not needed. The last entry of `seen` is
+                # the winner.
                 if (
                     decided.is_set()
                     and isinstance(outcome, Connection)
@@ -96,10 +99,12 @@ class Connections:
             ):
                 decided.set()
                 return route, outcome
-            # Through a jump host, ssh cannot tell a node that is off from an sshd that hangs.
+            # Through a jump host, ssh cannot tell a node that is off from an sshd that hangs. Such an error
+            # is dropped, as it would outrank the more exact errors of the direct routes.
             if not (route.jump and outcome.kind is ConnectionFailure.HANGS and route != routes[0]):
                 errors[route] = outcome
             start_others.set()
+        # `ConnectionFailure` lists the stages of a login in order, so this is the route that got furthest.
         return max(errors.items(), key=lambda item: list(ConnectionFailure).index(item[1].kind))
 
     def _with_known_key(
@@ -114,11 +119,15 @@ class Connections:
                 or outcome.kind is not ConnectionFailure.UNKNOWN_HOST_KEY
             ):
                 return variant, outcome
+            # If no variant knows the key, the error of the attempt with Proxmox VE's key file is not
+            # reported.
             if variant.proxmox == route.proxmox:
                 unknown = variant, outcome
         return unknown
 
     def _open(self, route: SshRoute, decided: threading.Event) -> Connection | LostError:
+        """Connects by one route. Retries after a random pause while sshd is busy, until `decided` is
+        set."""
         deadline = time.monotonic() + RETRY_PERIOD
         while True:
             try:
@@ -157,7 +166,8 @@ class Connections:
 def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:
     """Yields the route, and then variants of it that look for the host key elsewhere."""
     yield route
-    # Only ssh reads /etc/pve, because access to it can hang.
+    # /etc/pve is a cluster file system on which any access can hang. So this only looks for its name in
+    # /etc, and leaves reading it to ssh.
     if not route.proxmox and "pve" in os.listdir("/etc"):
         yield route._replace(proxmox=True)
     if route.address:
@@ -186,8 +196,10 @@ class ReachedHost(NamedTuple):
     hostname: str
     addresses: frozenset[str]
     cluster: str
+    """The cluster_name in its corosync.conf; empty if there is none."""
 
     def is_named(self, entry: NodelistEntry) -> bool:
+        """Returns whether this host has the entry's name, apart from case and domain."""
         return _short_name(entry.name) == _short_name(self.hostname)
 
     def find_entry(self, entries: Iterable[NodelistEntry]) -> NodelistEntry | None:
@@ -219,11 +231,13 @@ def identify_host(world: World) -> ReachedHost:
 
 
 def read_nodelist(world: World) -> list[NodelistEntry]:
-    """Returns the nodelist, with at most `MAX_NODES` + 1 entries. Names are resolved on the node itself."""
+    """Returns the nodelist. Names are resolved on the node itself.
+
+    There are at most `MAX_NODES` + 1 entries, so that the caller can tell that there are too many."""
     written = [keys for keys in _node_options(world) if keys][: MAX_NODES + 1]
     by_name: dict[str, NodelistEntry] = {}
     for entry in world.each(partial(_resolve_entry, world), written):
-        # The second node with a name is known by its address.
+        # If two nodes have the same name, the second one is listed under its first address.
         name = entry.addresses[0] if entry.name in by_name and entry.addresses else entry.name
         by_name.setdefault(name, entry._replace(name=name))
     return list(by_name.values())
@@ -238,9 +252,11 @@ def _node_options(world: World) -> list[dict[str, str]]:
             [f"{key}: {option.text}" for key, option in node.keys.items()] for node in nodes
         ]
     else:
-        # A file that corosync rejects is a good reason to look at the other nodes.
+        # A file that corosync rejects is a good reason to look at the other nodes, so its node sections are
+        # found without the parser.
         text = "\n".join(decode_lines(world.read(CONF_PATH)))
         sections = [section.splitlines() for section in re.split(r"(?m)^[ \t]*node\b", text)[1:]]
+    # Reversed, so that the first value of a repeated key wins.
     pairs = (filter(None, map(_PAIR.match, reversed(section))) for section in sections)
     return [
         {match[1]: match[2] for match in matches if match[1] != "cluster_name"} for matches in pairs

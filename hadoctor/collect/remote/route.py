@@ -12,7 +12,9 @@ from hadoctor.command import HOST_PATTERN
 READY = "hadoctor-is-ready"
 """Printed by the node's Python. Anything before it is a greeting of the login shell."""
 PROMPT = "hadoctor-needs-sudo"
+"""The password prompt that sudo is told to print, so that it can be recognised."""
 NO_PYTHON = "hadoctor-found-no-python"
+"""Printed on a node that has no Python 3.6 or newer."""
 CONNECT_TIMEOUT = 5
 PYTHONS = "/usr/bin/python3 /usr/libexec/platform-python /usr/local/bin/python3"
 """The interpreters to try. RHEL 8 may have only the second one."""
@@ -35,7 +37,8 @@ _OPTIONS = (
 )
 _READ_ONLY_KEYS = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
 """Options that keep ssh from writing to the file with the host keys."""
-# The alarm ends Python if the program never arrives.
+# Checks for Python 3.6, prints READY, and runs the line that then arrives on standard input. Its arguments
+# are READY and NO_PYTHON. The alarm ends Python if the line never arrives.
 _BOOTSTRAP = (
     "import signal,sys;signal.alarm(10);sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
     "print(sys.argv[1],flush=True);exec(sys.stdin.buffer.readline())"
@@ -54,12 +57,14 @@ class SshRoute(NamedTuple):
     address: str = ""
     """If set, ssh connects to this address, but with the settings and the host key of HOST."""
     jump: str = ""
+    """The destination of a jump host to connect through; empty for a direct route."""
     password: str | None = None
     """The password for sudo."""
     proxmox: bool = False
     """Whether to check the host key against this computer's PROXMOX_KEYS, as Proxmox VE itself does."""
 
     def __repr__(self) -> str:
+        # The password must not appear in any output.
         return f"Route({self.destination!r}, {self.address!r}, {self.jump!r})"
 
     @property

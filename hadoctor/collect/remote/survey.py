@@ -44,14 +44,17 @@ class NodeResult(NamedTuple):
     node: NodeSnapshot
     route: SshRoute
     python: tuple[int, int]
+    """The major and minor version of the node's Python."""
 
 
 class Survey(NamedTuple):
     """The results for all nodes, in the order of the nodelist."""
 
     visits: tuple[NodeResult, ...]
+    """The results of the nodes that were reached."""
     unreachable: tuple[Unreachable, ...]
     seconds: float
+    """How long the survey took."""
 
 
 def survey(
@@ -88,8 +91,9 @@ def run_all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
 class _Surveyor:
     """Runs one survey.
 
-    Only the caller's thread changes the state; the threads of the nodes send it functions to call. They
-    choose the names of their hosts themselves, so that they need not wait for `meanwhile`."""
+    The threads of the nodes do not change the state themselves: they put functions into `_calls`, which the
+    caller's thread runs. The exception is `_name`, which uses a lock, so that a node need not wait while
+    the caller's thread is busy with `meanwhile`."""
 
     def __init__(
         self,
@@ -100,19 +104,25 @@ class _Surveyor:
         collect: NodeCollector,
     ) -> None:
         self._ask = collect
+        """The function that collects the facts of one node."""
         self._start_routes = start_routes
         self._known = known_routes
+        """The routes that worked in an earlier survey, by node name."""
         self._progress = progress
         self._calls: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._connections = Connections(PROBE_AGENT, partial(self._call, cache(password)))
         self._probing = threading.Semaphore(MAX_PARALLEL_NODES)
         self._naming = threading.Lock()
         self._reference = os.urandom(8).hex()
+        """Identifies this survey in each `ClockOffset`, as only offsets from one run can be compared."""
         self._entries: list[NodelistEntry] = []
+        """The nodes of all nodelists that were read so far."""
         self._hosts: dict[ReachedHost, str] = {}
+        """The name that `_name` has reserved for each host."""
         self._node_results: list[NodeResult] = []
         self._failed: dict[str, LostError] = {}
         self._started = self._ended = 0
+        """How many threads for nodes have started, and how many have ended."""
 
     def run(self, meanwhile: Callable[[], object]) -> Survey:
         start = time.monotonic()
@@ -122,6 +132,8 @@ class _Surveyor:
             from hadoctor.collect.probe.configuration import parse_corosync_conf
 
             parse_corosync_conf(b"totem {\n}\n")  # Builds the parser for the nodelist.
+            # Runs the queued functions until a nodelist has arrived, and the threads for its nodes have
+            # started.
             while self._ended < self._started and not self._entries:
                 self._calls.get()()
             meanwhile()
@@ -149,6 +161,7 @@ class _Surveyor:
         )
 
     def _start(self, name: str, work: Callable[[], NodeResult | None]) -> None:
+        """Runs `work` for the node `name` in a new thread, and queues `_end` for its result."""
         result: Future[NodeResult | None] = Future()
         result.add_done_callback(lambda _: self._calls.put(partial(self._end, name, result)))
         self._started += 1
@@ -163,7 +176,8 @@ class _Surveyor:
         self._progress(name, self._started)
 
     def _add(self, listed: list[NodelistEntry], first_host: ReachedHost, route: SshRoute) -> None:
-        """Starts a thread for each node of a nodelist that is not known yet."""
+        """Starts a thread for each node of a nodelist that is not known yet. The nodelist comes from
+        `first_host`, which was reached by `route`."""
 
         if len(listed) > MAX_NODES:
             self._record_unnamed(f"the nodelist has more than {MAX_NODES} nodes")
@@ -246,9 +260,11 @@ class _Surveyor:
                 if name:
                     return self._probe(world, name)
                 wrong_host = wrong_host or self._hosts[reached]
+            # Another thread has already reached this node under this name.
             if wrong_host == entry.name:
                 return None
-            # Its name is wrong here, but its addresses may be right.
+            # The node's name leads to another machine from this computer, but its addresses may be right.
+            # So the route by name is dropped.
             routes = routes[1:]
             if connection.route.address or not routes:
                 hint = (
@@ -300,16 +316,20 @@ def _describe_wrong_host(
     """Describes the machine that was reached instead of `entry`; empty if it is the right one.
 
     A name like node2 may mean another machine on this computer than in the cluster."""
-    other = reached.find_entry(listed) or entry
-    if reached.addresses.intersection(other.addresses):
+    reached_entry = reached.find_entry(listed) or entry
+    if reached.addresses.intersection(reached_entry.addresses):
         # A node that was given another node's address is still the one that was meant.
-        return "" if other == entry or reached.is_named(entry) else last_line(other.name)
+        return (
+            ""
+            if reached_entry == entry or reached.is_named(entry)
+            else last_line(reached_entry.name)
+        )
     foreign = cluster and reached.cluster and reached.cluster != cluster
     return f"a node of cluster '{last_line(reached.cluster)}'" if foreign else ""
 
 
-# Finds the other nodes through the running corosync, if the only known node has lost its nodelist. Not
-# every survey does this, because `--all --fix` would then change nodes that no nodelist names.
+# Finds the other nodes through the running corosync, if the only known node has lost its nodelist. `survey`
+# does not do this by itself, because `--all --fix` would then change nodes that no nodelist names.
 
 
 def running_nodes(visits: Sequence[NodeResult], unreachable: Sequence[Unreachable]) -> list[str]:

@@ -57,8 +57,8 @@ ORDERED_REQUESTS = (
     ("run", CRM_MON, INITIAL_TIMEOUT),
     ("run", ("ip", "-j", "addr"), COMMAND_TIMEOUT),
 )
-"""More such requests, sent in order: the addresses must not be older than the first status of the
-resources."""
+"""More such requests, sent one after the other. If the addresses were read before the status of the
+resources, an address resource that starts in between would seem to lack its address."""
 CLOCK_SAMPLES = 3
 MAX_CLOCK_TIME = 2.0**34
 """A time in seconds since the epoch that is later than Linux can set its clock."""
@@ -73,13 +73,16 @@ class Remote:
     Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
 
     instant = False
+    """See `World.instant`: each answer takes a round trip."""
 
     def __init__(self, connection: Connection, *, one_poll: bool = True) -> None:
         self.connection = connection
         self.route = connection.route
         self._common: dict[str, Any] = {}
+        """The answers that `_prefetch` has fetched, by the `repr` of their requests."""
         words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
+        # Whether the agent runs as root, and the version of its Python.
         self.root, self.python = self._require(started)
         with ThreadPoolExecutor(len(COMMON_REQUESTS) + 1) as pool:
             if one_poll:
@@ -89,6 +92,7 @@ class Remote:
             self.offset = min(
                 (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda offset: offset.error
             )
+            """The offset of the node's clock, from the sample with the fastest round trip."""
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
         return self.reads([path], size)[0]
@@ -157,6 +161,7 @@ class Remote:
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         kind: type[T] = get_type_hints(task)["return"]
+        # Only `read_old_logs` gets time beyond `EXTRA_TIMEOUT`.
         return self._ask(
             kind, "task", task.__name__, arguments, limit=OLD_LOGS_TIMEOUT * (task is read_old_logs)
         )
@@ -222,7 +227,7 @@ class Remote:
         return Unknown(error.why)
 
 
-# A node's own crm_simulate may be the only one available, and it is the right release.
+# Simulations on a node. Its crm_simulate may be the only one available, and has the cluster's release.
 
 SIMULATION_AGENT = "hadoctor.collect.remote.agent.simulations"
 

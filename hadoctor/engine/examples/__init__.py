@@ -63,10 +63,14 @@ class Example(NamedTuple):
 
     text: str
     name: str
+    """The file name of the configuration; empty if the example has only facts."""
     targets: Targets
     files: dict[str, str]
+    """The texts of further files in the same folder, by name."""
     facts: str = ""
+    """The JSON of the example's `facts` block."""
     peers: str = ""
+    """The JSON of the example's `peers` block."""
 
 
 def rule_examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]:
@@ -85,6 +89,8 @@ def rule_examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]
 def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
     """Returns the examples in a text. `known` are the examples that a diff may name."""
     parsed: list[Example] = []
+    # `has_facts` tells whether the last example has a `facts` block, so that a second one begins a new
+    # example.
     has_facts, end = False, 0
     for match in _FENCE.finditer(text):
         language, info, body = match.groups()
@@ -128,7 +134,8 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
 
 
 def _with_firewall(example: Example, tool: str, shown: str) -> Example:
-    """Returns the example with these firewall rules on its node, and with no names to resolve."""
+    """Returns the example with the firewall rules that `tool` has `shown` on its node. The node also gets
+    the interface in `bases/ip-addr.json`, and empty facts for its host name and for name resolution."""
     node = {"Identity": {"hostname": ""}, "Names": {"answers": []}, "Firewall": {tool: shown}}
     interfaces = read_text(str(BASES / "ip-addr.json"))
     return example._replace(
@@ -256,12 +263,15 @@ def _unknown_fields(written: Any, kept: Any) -> Iterator[str]:
 
 
 def saved_node_subjects(corosync: str, peers: str) -> list[Subject | Input]:
-    """Returns the subjects of nodes with saved facts, each in a file that is named after its node."""
+    """Returns the subjects of nodes with saved facts, each in a file that is named after its node.
+
+    `peers` is the JSON of a `peers` block. In it, a key that names no kind of fact names a file."""
     kinds = {kind.__name__: kind for kind in KINDS}
     inputs: list[Subject | Input] = []
     for name, node_data in json.loads(peers).items():
         facts = {"Identity": {}, **{key: value for key, value in node_data.items() if key in kinds}}
         facts["Identity"] = {"hostname": name, **facts["Identity"]}
+        # Loading only checks for unknown fields.
         for kind, data in facts.items():
             _load_fact(kinds[kind], data)
         texts = {

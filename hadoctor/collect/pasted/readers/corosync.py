@@ -23,7 +23,8 @@ from hadoctor.model.address import Name, parse
 
 # What the tools print when their daemon is down.
 
-# The other errors of the libraries mean that corosync is busy, or that the user may not ask.
+# Rows of the systemd unit that is down, the tool, and its message. Other errors of corosync's libraries are
+# not listed: they mean that corosync is busy, or that the user may not ask.
 _DAEMON_DOWN_ERRORS = (
     ("corosync", "corosync-quorumtool", r"Cannot initiali[sz]e (?:CMAP|QUORUM) service"),
     ("corosync", "corosync-cmapctl", r"Failed to initialize the cmap API\. Error CS_ERR_LIBRARY"),
@@ -70,7 +71,8 @@ DAEMON_DOWN_READERS = (
 _TYPED_KEY = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
 _UNTYPED_KEY = r"\s{0,40}(runtime\.\S{1,255}?) ?="
 _FIRST_AND_LAST_KEYS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
-"""The first and the last keys. The keys are sorted, so a text with both has its beginning and its end."""
+"""The prefixes of the first keys, and of the last key. The tool sorts its keys, so a text with both has its
+beginning and its end."""
 
 
 def _read_cmap(part: Part) -> Iterator[PartData]:
@@ -86,7 +88,7 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
         # The rules treat a key that the map lacks as not set, so an incomplete map only supplies the
         # members.
         yield PartData(facts={Members: Members(members)})
-        # No other node can have a loopback address.
+        # No other node can have a loopback address, so such an address must be that of the local node.
         addresses = (RingAddress(*pair) for member in members for pair in member.addresses.items())
         if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
             yield PartData(facts={RingAddresses: RingAddresses(loopbacks)})
@@ -95,6 +97,7 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
         yield PartData(facts={RingAddresses: RingAddresses(tuple(rings))})
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
+    # Only a link whose `connected` key was pasted has a known state.
     shown = tuple(
         link
         for link in links.links
@@ -158,9 +161,10 @@ def _states_by_link(lines: list[str]) -> Iterator[LinkState]:
             link = int(match[1])
         elif link is not None and (match := _PEER.match(line)):
             has_id, number, enabled, connected, word = match.groups()
-            # Before 3.0.2, the nodes are counted from 0.
+            # Before corosync 3.0.2, the tool prints `node 0` instead of `nodeid 1`: it counts from 0.
             nodeid = int(number) + (not has_id)
-            # A node talks to itself over one link, and shows the others as connected but not enabled.
+            # A node's entry for itself is skipped. It uses one link for itself, and shows its other links
+            # as connected but not enabled.
             if nodeid != local_id and word != "localhost" and (enabled, connected) != ("0", "1"):
                 up = connected == "1" or word == "connected"
                 yield LinkState(nodeid, link, up, enabled != "0")
@@ -226,11 +230,14 @@ def _normalize(text: str) -> str:
     ones."""
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
     text = re.sub(r"\b0x([0-9a-f]{8})\b", lambda match: str(int(match[1], 16)), text)
+    # `read_voters` looks for this heading, which an excerpt may lack.
     return re.sub(r"(?m)^(?=Nodeid Votes )", "Membership information\n", text)
 
 
 def _implied_lines(text: str) -> str:
-    """Returns the lines that an excerpt lacks but its other lines imply. Lines in the text override
+    """Returns the lines that an excerpt lacks but its other lines imply.
+
+    They are put before the text. `read_quorum` keeps the last value of a field, so the text overrides
     them."""
     provider = "Quorum provider: corosync_votequorum\n"
     if re.search(r"(?m)^Quorum: \d+ Activity blocked", text):

@@ -28,6 +28,8 @@ from hadoctor.source import Source
 _DRBD_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
 _LOCAL_AND_PEER = r"\s{1,40}(\w{1,20})/(\w{1,20})"
 _OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 2 * _LOCAL_AND_PEER
+"""A line of `drbd-overview`. Its groups are the resource, the connection state, the local and the peer's
+role, and the local and the peer's disk state."""
 
 
 def _read_drbd(part: Part) -> Iterator[PartData]:
@@ -38,7 +40,7 @@ def _read_drbd(part: Part) -> Iterator[PartData]:
         for line in part.text.splitlines()
         if (match := re.match(_OVERVIEW, line))
     )
-    # Before 8.3, the roles were called states.
+    # Before DRBD 8.3, /proc/drbd labels the roles `st:` (state) instead of `ro:`.
     minors = read_proc_drbd(part.text.replace(" st:", " ro:")).resources
     if resources := (*minors, *overview, *_parse_drbdadm_status(part.text)):
         yield PartData(facts={Drbd: Drbd(resources)})
@@ -65,8 +67,8 @@ def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:
             peer = "" if name == "peer" else name
             resources[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
     for resource, peers, words in resources:
-        # On a terminal, only the colour shows that a node is diskless on purpose. Such a node has at least
-        # two peers.
+        # On a terminal, drbdadm omits `client:`, and only its colour shows that a node is diskless on
+        # purpose. A diskless node with at least two peers is then taken for such a client.
         client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
         disks = tuple(
             DRBD_CLIENT if client and disk == "Diskless" else disk for disk in resource.disks
@@ -95,6 +97,7 @@ DRBD_READERS = (
 # `SAPHanaSR-showAttr`: the node attributes of SAP HANA's agents, as a table.
 
 _HANA_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
+"""The value of the `roles` attribute, such as `4:P:master1:master:worker:master`."""
 
 
 def _read_hana_attributes(part: Part) -> Iterator[PartData]:
@@ -141,11 +144,13 @@ def _read_ip_addr(part: Part) -> Iterator[PartData]:
     # The rules treat an address that is on no interface as one that the host lacks, so only complete output
     # is passed on.
     numbers = [interface.number for interface in parsed.interfaces]
+    # Complete output begins with the interfaces 1 and 2, and its last interface is not cut off.
     has_start = numbers[:2] == [1, 2] and any(
         not address.literal.loopback for address in parsed.addresses
     )
     has_end = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
-    # People replace addresses that they do not want to show.
+    # People replace addresses that they do not want to show. Fewer addresses than `inet` lines are then
+    # parsed.
     readable = len(parsed.addresses) == len(re.findall(r"(?m)^inet6? ", text))
     filtered = not _UNFILTERED_IP_COMMAND.fullmatch(part.command) or "link/" not in text
     if has_start and has_end and readable and not filtered and not has_omissions(part):
@@ -201,6 +206,7 @@ def _sbd_device(part: Part) -> str:
 
 def _read_sbd_dump(part: Part) -> Iterator[PartData]:
     text = "\n".join(" ".join(line.split()) for line in part.text.splitlines())
+    # The split gives the text before the first heading, and then each device followed by its header.
     before, *sections = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
     disks = {}
     for path, header in zip(
@@ -220,6 +226,7 @@ def _read_sbd_dump(part: Part) -> Iterator[PartData]:
 def _read_sbd_list(part: Part) -> Iterator[PartData]:
     yield from _read_sbd_dump(part)
     rows = (line.split() for line in part.text.splitlines() if re.match(_SLOT, line.strip()))
+    # `read_sbd_slots` needs four fields with tabs between them. The last one, the sender, may be missing.
     if slots := read_sbd_slots("\n".join("\t".join([*row, ""][:4]) for row in rows)):
         yield PartData(facts={SbdSlots: SbdSlots((SbdDisk(_sbd_device(part), slots=slots),))})
 
@@ -262,7 +269,9 @@ _UNMET_CONDITION = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
 
 def _read_systemctl_status(part: Part) -> Iterator[PartData]:
     in_command = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
+    # The split gives the text before the first heading, and then each unit's name followed by its text.
     before, *sections = re.split(f"(?m)^{_UNIT_HEADING}", part.text)
+    # If the first heading is cut off, the `Loaded:` line or the command names the unit.
     loaded = re.search(r"/([\w@:.-]{1,200})\.service;", before)
     first_unit = loaded[1] if loaded else (in_command[1] or in_command[2]) if in_command else ""
     for name, text in zip((first_unit, *sections[::2]), (before, *sections[1::2]), strict=True):
@@ -276,6 +285,7 @@ def _read_systemctl_status(part: Part) -> Iterator[PartData]:
 
 
 def _parse_service(name: str, text: str, logged: list[str]) -> Service:
+    """Parses the status of one unit. `logged` has the journal lines that are printed below it."""
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
     matches = {key: re.search(f"(?m)^{pattern}", text) for key, pattern in _PROPERTIES.items()}
     unit = read_service(name, {key: match[1] for key, match in matches.items() if match})

@@ -56,6 +56,7 @@ _BARE_MESSAGE = (
     # What pcs and crm_resource say about an agent.
     r"|(?:Error|Warning): Agent '|Operation \S{1,40} for \S{1,200} \(\S{1,200}\) returned [1-9]"
 )
+"""The start of a cluster's message that was pasted without its time and host."""
 _JSON = r'\{ ?"(?:_|MESSAGE|SYSLOG_|PRIORITY|CODE_)'
 _JOURNAL_MARKER = (
     r"-- (?:Boot|Reboot|Logs begin|Journal begins|No entries|Subject:|Unit |Defined-By|Support:)|░░"
@@ -79,6 +80,7 @@ _RELEVANT_PROGRAM = re.compile(
 words."""
 _MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan", "Abr": "Apr"}
 _NO_TIME = "00"
+"""The timestamp of a line without a time. It has the place of a timestamp, but gives no date."""
 
 
 def read_log_lines(part: Part) -> Iterator[PartData]:
@@ -88,13 +90,18 @@ def read_log_lines(part: Part) -> Iterator[PartData]:
     host, stamp = "", _NO_TIME
     for line in filter(None, map(_from_json, map(str.strip, part.text.split("\n")))):
         if (match := _LINE.match(line)) and (stamp := _normalize_timestamp(match)) == _NO_TIME:
-            # The lines of dmesg begin with any words.
+            # The line has a timestamp of dmesg, which prints no host. Its first word is part of the
+            # message.
             line, match = line[match.start("rest") :], None
         if match := match or _UNTIMED_LINE.match(line):
             host, line = match["host"] or host, line[match.end() :]
-        elif foreign := _CUSTOM_PREFIX.match(line):
-            timed = re.search(_TIME, foreign[0])
-            stamp, line = _normalize_timestamp(timed) if timed else stamp, line[foreign.end() :]
+        elif custom_prefix := _CUSTOM_PREFIX.match(line):
+            timed = re.search(_TIME, custom_prefix[0])
+            stamp, line = (
+                _normalize_timestamp(timed) if timed else stamp,
+                line[custom_prefix.end() :],
+            )
+        # The `-` takes the place of the host in a syslog line.
         logs.setdefault(known_host(host), []).append(f"{stamp} - {line}\n")
     for name, lines in logs.items():
         yield PartData(name, log="".join(lines))
@@ -105,6 +112,7 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     zone.
 
     `node` is the name that findings use for the host."""
+    # The texts to search for, each with the number of preceding lines to keep.
     wanted = {wording.clue: 0 for kind in cause_kinds().values() for wording in kind.wordings}
     all_records = _records(text, {**wanted, **clues()}, now)
     records = [
@@ -137,6 +145,10 @@ def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
 
 
 def _records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
+    """Parses the lines that contain a text in `wanted`, from the output of `read_log_lines`.
+
+    A record that is not in the form of syslog holds its whole line, so the `TIME - ` that `read_log_lines`
+    has added is removed from it."""
     return [
         record if record.shared else record._replace(line=record.line.partition(" - ")[2])
         for record in read_text_log(text, wanted, now, 0)

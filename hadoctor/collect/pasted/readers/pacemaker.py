@@ -56,6 +56,7 @@ def _read_status(part: Part) -> Iterator[PartData]:
 
 def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
     facts: dict[type, Any] = {FenceHistory: history} if history.events else {}
+    # A state equal to that of an empty text shows nothing.
     if state != parse_status([]):
         facts[ClusterState] = state
     if state.dc:
@@ -97,7 +98,8 @@ CIB_READERS = (
 )
 
 
-# Configurations. These readers only find them; `collect/pasted/excerpts.py` hands them to their notations.
+# Configurations. These readers only find them; `collect/pasted/excerpts.py` passes each to the parser for
+# its notation. The pattern `(?!)` matches nothing, so such a part has no further lines.
 
 SECTIONS = "totem|nodelist|quorum|logging|system|resources|nozzle|qb|uidgid|service|amf|aisexec"
 STATEMENTS = (

@@ -7,18 +7,23 @@ import types
 import typing
 
 _TYPE_READING_MODULE = "hadoctor.facts.serialize"
+"""The module that evaluates the types of fields at run time. That needs Python 3.10 for `X | Y`, so a
+program with this module is rewritten for more versions of Python."""
 
 
 def main(modules: "list[tuple[str, str]]") -> None:
     """Loads `modules`: pairs of a name and source code, each after the modules that it imports."""
     # Nearly all objects that are created at startup stay in use, so garbage collection would waste time.
     gc.set_threshold(100_000)
+    # Python 3.6 has neither of these.
     vars(typing).setdefault("Protocol", object)
     vars(functools).setdefault("cache", functools.lru_cache(None))
+    # The numbers are Python 3.10 and 3.7, which introduced `from __future__ import annotations`.
     is_old_python = sys.hexversion < (
         0x030A0000 if _TYPE_READING_MODULE in dict(modules) else 0x03070000
     )
     if is_old_python:
+        # These substitutes understand the `_Generic` objects and the functions that `_rewritten` creates.
         vars(types).setdefault("UnionType", typing.Union)
         vars(typing).update(
             get_origin=lambda kind: kind.origin if isinstance(kind, _Generic) else None,
@@ -69,6 +74,7 @@ def _rewritten(name: str, source: str, scope: "dict[str, typing.Any]") -> "typin
             statement.value, (ast.BinOp, ast.Subscript)
         ):
             alias = getattr(statement.targets[0], "id", "").lstrip("_")
+            # A type alias is recognised by its name in CamelCase.
             if alias[:1].isupper() and not alias.isupper():
                 statement.value = defer(statement.value, "__types__[{}]()")
     for node in ast.walk(tree):
@@ -100,6 +106,7 @@ def _type(node: "typing.Any", scope: "dict[str, typing.Any]") -> "typing.Any":
         return _Generic(typing.Union, args)
     if isinstance(node, ast.Subscript):
         inner: typing.Any = node.slice
+        # Before Python 3.9, a subscript is wrapped in an `ast.Index`.
         parameters = _type(inner.value if type(inner).__name__ == "Index" else inner, scope)
         return _Generic(
             _type(node.value, scope), parameters if isinstance(parameters, tuple) else (parameters,)

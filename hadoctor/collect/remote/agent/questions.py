@@ -39,18 +39,21 @@ class Node:
         self._processes = ProcessList(add_process_details)
         self._masks = Masks(())
         self._commands: set[int] = set()
+        """The IDs of the threads that are running a command."""
         self._finished = False
 
     def start(self, vocabulary: bytes) -> tuple[bool, tuple[int, int]]:
         """Collects the passwords to mask. Returns whether the agent runs as root, and the version of
         Python.
 
-        This is the first remote call."""
+        This is the first remote call. `vocabulary` has the words by which log messages are recognised,
+        separated by blanks; see `Masks`."""
         versions = []
         with suppress(OSError):
             for name in os.listdir(CIB_FOLDER):
                 status = self.system.stat(f"{CIB_FOLDER}/{name}")
                 if not isinstance(status, Unknown) and not name.endswith((".sig", ".last")):
+                    # Sorted by these tuples, the backups come from old to new, and cib.xml comes last.
                     versions.append((name == "cib.xml", status.modified, name))
         cibs = (
             self.system.read(f"{CIB_FOLDER}/{version[2]}")
@@ -92,8 +95,8 @@ class Node:
         ]
 
     def _arguments(self, words: tuple[str, ...]) -> tuple[str, ...]:
-        """Masks the arguments of a process as one line, because an option and its value can be two
-        words."""
+        """Masks the arguments of a process as one line, because an option and its value can be two words.
+        Masking keeps the length, so the line is then cut at the original offsets."""
         line = self._masks.messages(" ".join(words).encode())
         masked = []
         for word in words:

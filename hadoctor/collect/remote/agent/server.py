@@ -26,10 +26,11 @@ _EXIT_SIGNALS = (signal.SIGALRM, signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
 def serve(program: ModuleType) -> None:
-    # A core dump would be a file on the node, and contain secrets.
     """Serves the agent `program` until the connection ends, and then exits the process."""
+    # A core dump would be a file on the node, and contain secrets.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    # Any thread may get a signal; the pipe wakes this one.
+    # Any thread may receive a signal. Python then writes a byte to this pipe, which ends the `os.read`
+    # below, so the handlers have nothing to do.
     wakeup_read, wakeup_write = os.pipe()
     os.set_blocking(wakeup_write, False)
     signal.set_wakeup_fd(wakeup_write)
@@ -51,17 +52,21 @@ def _start(function: Callable[..., None], *arguments: Any) -> None:
 
 
 class _Server:
+    """Reads requests from standard input, and answers each in a worker thread."""
+
     def __init__(self, functions: dict[str, Callable[..., Any]]) -> None:
         self._functions = functions
         self._writing = threading.Lock()
         self._requests: Queue[list[Any]] = Queue()
         self._idle = threading.Semaphore(0)
+        """Counts the worker threads that wait for a request."""
 
     def listen(self, wakeup_fd: int) -> None:
         """Queues the requests from standard input. Writes to `wakeup_fd` when the input ends."""
         try:
             for line in sys.stdin.buffer:
                 signal.alarm(HEARTBEAT_TIMEOUT)
+                # A request is a JSON list. Any other line is a heartbeat, or was cut off.
                 if line.endswith(b"]\n"):
                     self._requests.put(decode(line))
                     if not self._idle.acquire(blocking=False):
@@ -70,7 +75,7 @@ class _Server:
             os.write(wakeup_fd, b".")
 
     def send_heartbeats(self) -> None:
-        """Sends heartbeats."""
+        """Sends an empty line at regular intervals, so that the client knows that the agent is alive."""
         while True:
             self._send(b"\n")
             time.sleep(HEARTBEAT_SECONDS)
@@ -83,6 +88,8 @@ class _Server:
             self._idle.release()
 
     def _answer(self, number: int, name: str, arguments: list[Any]) -> None:
+        """Calls a function, and sends the request's number, whether the call succeeded, and its result or
+        error."""
         try:
             line = encode([number, True, self._functions[name](*arguments)])
         except Exception as error:  # reported by the near side

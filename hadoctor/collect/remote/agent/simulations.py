@@ -19,6 +19,7 @@ from hadoctor.util.secrets import Masks
 
 PROGRAMS = frozenset(("crm_simulate", "crm_mon"))
 _STARS = re.compile(r"\*{3}|\A\*+\Z")
+"""Matches a masked value: one with three asterisks in a row, or with nothing else."""
 
 
 class Secrets:
@@ -34,7 +35,9 @@ class Secrets:
             for (_, real), (owner, shown) in zip(*parameters)  # noqa: B905 - Python 3.6
             if real.get("value") != shown.get("value")
         }
+        """The real value of each masked parameter, by its owner's ID, its name and its masked value."""
         self._shown = {(name, real): stars or "" for (_, name, stars), real in self._real.items()}
+        """The masked value of each such parameter, by its name and its real value."""
 
     def unmask(self, cib: bytes) -> bytes:
         """Returns the CIB with the real values instead of the masked ones."""
@@ -48,8 +51,8 @@ class Secrets:
         return tostring(root)
 
     def mask_result(self, result: SandboxResult) -> SandboxResult:
-        """Returns the result with its secrets masked. Everything else in its files has come from the
-        client."""
+        """Returns the result with its secrets masked. In its files, only the values that `unmask` has
+        restored need masking: the rest is derived from the CIB that the client sent."""
         written = {option: self._mask_file(data) for option, data in result.written.items()}
         return SandboxResult(
             result.code, self._masks.text(result.out), self._masks.messages(result.err), written
@@ -80,7 +83,8 @@ def _parameters(root: Element) -> Iterator[tuple[str | None, Element]]:
 def _needs_secrets(cib: bytes) -> bool:
     """Returns whether the CIB has a masked parameter that the cluster has used.
 
-    Only the operation history of a real cluster has digests of the real values. The saved CIB of a stopped
+    The scheduler compares the parameters with the digests in the operation history. Only a history that a
+    real cluster wrote, and not crm_simulate, has digests of the real values. So the saved CIB of a stopped
     cluster can be simulated with asterisks."""
     try:
         root = fromstring(cib)
@@ -93,6 +97,7 @@ def _needs_secrets(cib: bytes) -> bool:
 
 @lru_cache(maxsize=1)
 def _secrets() -> Secrets | Unknown:
+    """Returns the secrets in the node's live CIB."""
     program = find_program("cibadmin")
     result = program if isinstance(program, Unknown) else run_program((program, "--query"), 8.0)
     if isinstance(result, Unknown):
@@ -108,6 +113,8 @@ def _secrets() -> Secrets | Unknown:
 def _run(
     name: str, arguments: list[str], reads: dict[str, bytes], writes: list[str], limit: float
 ) -> SandboxResult | str:
+    """Runs a program of `PROGRAMS` with the real passwords, and returns its masked result or an error
+    message. The parameters are the fields of a `SandboxJob`."""
     program = find_program(name, PROGRAMS)
     if isinstance(program, Unknown):
         return program.why
