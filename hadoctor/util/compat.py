@@ -23,8 +23,10 @@ MIN_FREE_MEMORY = 8 * 1024 * 1024
 
 
 def is_out_of_memory(error: Exception) -> bool:
-    """Returns whether an error was caused by a lack of memory. Near the limit, Python also raises OSError,
-    ImportError and SystemError."""
+    """Returns whether an error was caused by a lack of memory.
+
+    Near the limit, Python also raises OSError, ImportError and SystemError. So any error counts if
+    MIN_FREE_MEMORY bytes cannot be allocated now."""
     try:
         bytes(MIN_FREE_MEMORY)
     except MemoryError:
@@ -38,6 +40,8 @@ _TYPOGRAPHIC = re.compile("[\u00a0\u00ab\u00bb\u200b\u2010-\u2015\u2018-\u201f\u
 
 
 class TomlError(ValueError):
+    """An error in a TOML file, with its place. `line` and `column` count from 1."""
+
     def __init__(self, line: int, column: int, problem: str) -> None:
         super().__init__(f"{problem} (at line {line}, column {column})")
         self.line, self.column, self.problem = line, column, problem
@@ -71,6 +75,7 @@ def parse_toml(text: str) -> dict[str, Any]:
 
 
 def _explain_error(line: str, column: int) -> str:
+    """Returns a plainer reason for a syntax error at this column of a line; empty if there is none."""
     if line.startswith("<<<<<<<"):
         return "unresolved merge conflict"
     # A typographic closing quote is noticed only at the end of the line.

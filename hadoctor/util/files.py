@@ -56,7 +56,8 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
                 _copy_attributes(stream.fileno(), target, before)
                 stream.flush()
                 os.fsync(stream.fileno())
-            # Checked as late as possible, because a question to the user can stay open for an hour.
+            # Checked as late as possible: the file may have been edited while a question to the user was
+            # open.
             if expected is not None and _content(path) != expected:
                 raise ChangedError
             os.replace(temporary, target)
@@ -64,7 +65,7 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
             with contextlib.suppress(OSError):
                 os.unlink(temporary)
             raise
-        # The new text is written; not every file system can confirm it.
+        # The new text is already in place, so it is no error if the file system cannot sync a folder.
         with contextlib.suppress(OSError):
             sync(folder)
     return before.st_nlink - 1
@@ -112,6 +113,7 @@ def _overwrite(path: str, data: bytes) -> None:
             if data:
                 os.posix_fallocate(stream.fileno(), 0, len(data))
         except OSError:
+            # The failed reservation may have made the file longer.
             stream.truncate(size)
             raise
         stream.write(data)
@@ -166,6 +168,8 @@ def exposure(path: str, *, with_content: bool = False) -> str:
 
 
 def _path_exposure(path: str) -> str:
+    """Returns why a path is open to other users. Follows it name by name, as the kernel does, so that the
+    targets of links are checked too."""
     parts = (path if os.path.isabs(path) else os.path.join(os.getcwd(), path)).split("/")
     reached, links = "/", 0
     while parts:
@@ -195,14 +199,18 @@ def _content_exposure(folder: str) -> str:
 
 
 def _open_to_others(path: str, *, passing: bool) -> str:
+    """Returns why one file or folder is open to other users; empty if it is not. With `passing`, the path
+    only leads through it."""
     status, user = os.lstat(path), os.geteuid()
     mode = status.st_mode
     if status.st_uid not in (0, user):
         return f"{path} belongs to another user (uid {status.st_uid})"
-    # In a folder like /tmp, others can add files but not replace ours.
+    # The mode of a link means nothing. In a sticky folder like /tmp, others can add files but not replace
+    # ours.
     if stat.S_ISLNK(mode) or (passing and stat.S_ISDIR(mode) and mode & stat.S_ISVTX):
         return ""
-    # Many distributions give each user a group of their own, and a umask that lets it write.
+    # Many distributions give each user a group of their own, and a umask that lets it write. So write
+    # access for that group is accepted, except for root.
     own_group = user != 0 and status.st_gid == os.getegid()
     if mode & stat.S_IWOTH or (mode & stat.S_IWGRP and not own_group):
         return f"other users can write to {path}"

@@ -1,11 +1,11 @@
 """The formats of stored files, and their versions.
 
-A release may add fields without a new version, because readers ignore what they don't know. It raises
-the version if an older reader would misunderstand the file. A file without a mark has version 1.
+A release may add fields without a new version, because readers ignore what they don't know. It raises the
+version if an older reader would misunderstand the file. A file states its format and version in a mark,
+such as `hadoctor-facts-1`. A file without a mark has version 1.
 
 JSON files have their mark in `format`. Text files have it in a comment, and the journal in a file of its
-own, because the first two releases reject unknown fields.
-"""
+own, because the first two releases of hadoctor reject unknown fields in them."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ from typing import NamedTuple
 
 
 class Format(NamedTuple):
+    """A kind of stored file, and the version of it that this release reads and writes."""
+
     name: str
     version: int = 1
 

@@ -15,6 +15,7 @@ _LOADER: Any = sys.modules[__name__].__loader__
 
 
 def is_zipped(path: str) -> bool:
+    """Returns whether a path is inside hadoctor.pyz. Only the importer for zip files has an `archive`."""
     return hasattr(_LOADER, "archive") and path.startswith(f"{_LOADER.archive}/")
 
 

@@ -24,6 +24,8 @@ MEMORY_MAX = 4 * 1024 * 1024 * 1024
 
 
 class SandboxJob(NamedTuple):
+    """A program to run, with its files. Each file is passed as `OPTION=PATH`."""
+
     program: str
     arguments: Sequence[str]
     reads: Mapping[str, bytes]
@@ -35,9 +37,14 @@ class SandboxJob(NamedTuple):
 
 
 class SandboxResult(NamedTuple):
+    """What a job has produced."""
+
     code: int
+    """The exit code; the negative number of the signal if one has ended the program."""
     out: bytes
+    """The standard output."""
     err: bytes
+    """The standard error."""
     written: Mapping[str, bytes]
     """The content of the files that the program wrote, by the option that names them."""
 
@@ -89,7 +96,7 @@ class Sandbox:
         for option, data in job.reads.items():
             with open(paths[option], "wb") as stream:
                 stream.write(data)
-        argv = [job.program, *(f"{path}={paths[path]}" for path in paths), *job.arguments]
+        argv = [job.program, *(f"{option}={paths[option]}" for option in paths), *job.arguments]
         # Output goes to files, so that neither a pipe nor memory can fill up.
         with open(f"{folder}/stdout", "w+b") as out, open(f"{folder}/stderr", "w+b") as err:
             process = subprocess.Popen(
@@ -109,6 +116,7 @@ class Sandbox:
             raise
         finally:
             self._running.discard(process)
+        # The path of the private folder is removed from the output.
         stdout, stderr = (
             _content(f"{folder}/{name}").replace(os.fsencode(folder + "/"), b"")
             for name in ("stdout", "stderr")
@@ -130,6 +138,7 @@ def _ulimit_prefix(seconds: float) -> list[str]:
     It disables core dumps, which could contain passwords, and never raises an inherited limit. A shell sets
     the limits, because Python would have to copy its whole process for that."""
     script = ""
+    # `unit` is what one step of the shell's `ulimit` stands for, in bytes or seconds.
     for kind, option, unit, maximum in (
         (resource.RLIMIT_CORE, "-c", 512, 0),
         (resource.RLIMIT_AS, "-v", 1024, MEMORY_MAX),

@@ -17,8 +17,11 @@ _NAME = _CERTAIN_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Such a parameter says where the secret is, or how it is used."""
 _MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+"""The names whose misspellings count as well."""
 _TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _MISSPELT.split()]
+"""Each of these names, with the number of typos that is tolerated."""
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
+"""Ordinary words that are within that number of typos."""
 _GLUED = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
 """The beginning of a word in which the `=` after the name was lost."""
 _PLACEHOLDER = r"(?s)\*+|[/$<{%@].*|lrm://.*"
@@ -31,8 +34,11 @@ _MAX_LOOKBACK = 2048
 _LETTERS = bytes(
     byte if byte in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for byte in bytes(range(256)).lower()
 )
+"""A table for `bytes.translate` that makes letters lower case, keeps `_.-`, and turns the rest into blanks
+(32)."""
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
+"""A value as a shell reads it: one word, with quotes and escapes."""
 _BLANKS = rb"(?:[ \t]|\\\r?\n)*"
 _REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
 _AFTER_PARAMETER = (
@@ -41,6 +47,7 @@ _AFTER_PARAMETER = (
 )
 """What can follow a parameter in crm text or a pcs command."""
 _MIN_WRAPPED_LENGTH = 30
+"""Only a value longer than this may have been broken across lines (see `_WRAPPED`)."""
 _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
@@ -56,6 +63,7 @@ def is_secret_name(name: bytes) -> bool:
 
 
 def _is_misspelt(end: bytes) -> bool:
+    """Returns whether the end of a name is one of the secret names in `_TYPOS`, give or take some typos."""
     for word, typos in _TYPOS:
         # Each letter that the word does not have is a typo. This rules out nearly all names fast.
         if len(end.translate(None, word)) <= typos and _resembles(end, word, typos):
@@ -64,6 +72,8 @@ def _is_misspelt(end: bytes) -> bool:
 
 
 def _resembles(word: bytes, other: bytes, typos: int) -> bool:
+    """Returns whether at most `typos` insertions, deletions, replacements or swaps turn one word into the
+    other."""
     if abs(len(word) - len(other)) > typos or len(set(other).difference(word)) > typos:
         return False
     while word and word[:1] == other[:1]:
@@ -71,6 +81,7 @@ def _resembles(word: bytes, other: bytes, typos: int) -> bool:
     if word == other or not typos:
         return word == other
     rests = [(word[1:], other), (word, other[1:]), (word[1:], other[1:])]
+    # The first two letters are swapped.
     if word[:2] == other[1::-1]:
         rests.append((word[2:], other[2:]))
     return any(_resembles(left, right, typos - 1) for left, right in rests)
@@ -130,7 +141,8 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
 def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
     """Yields the places of the values of the variables that these secrets come from, in a script or a
     playbook."""
-    # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
+    # The value of `token` is not followed. It is usually corosync's timeout, and a variable for the token
+    # of an API has `token` in its own name, so it is found anyway.
     waiting = [place for place in places if b"token" not in text[max(0, place[0] - 8) : place[0]]]
     if not waiting or (b"$" not in text and b"{{" not in text):
         return
@@ -145,7 +157,8 @@ def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tup
         )
     while waiting and assigned:
         start, end = waiting.pop()
-        # A blank ends the secret in `passwd={{ name }}`.
+        # A blank ends the secret in `passwd={{ name }}`, so the variable is searched for in the next 100
+        # bytes as well.
         end += 100 if text.endswith(b"{{", start, end) else 0
         for name in use.findall(text, start, end):
             spans = assigned.pop(name, [])
@@ -177,7 +190,8 @@ def keys(text: bytes) -> Iterator[tuple[int, int]]:
     name = rb"(?im)^[^a-z\n#]{0,20}(?:k[key]{1,3}|ek?y)(?![\w.-])[ \t:=]*"
     damaged = name + rb"([^\r\n]*(?:\r?\n[^\s:{}#]+\r?$)*)"
     yield from (_stripped(match) for match in re.finditer(damaged, text))
-    # Nothing else in this file is such a long run of random characters.
+    # Nothing else in a corosync.conf is such a long run of random characters. Random means at least 16
+    # different ones, with a digit.
     for run in re.finditer(rb"(?<![\w+/.-])(?:key)?([\w+][\w+/=]{64,})", text):
         if len(set(run[1])) >= 16 and re.search(rb"\d", run[1]):
             yield run.span(1)
@@ -230,7 +244,8 @@ def _is_suspect(word: bytes) -> bool:
 
 def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
     """Returns whether a name is harmless in its context, mainly corosync's `token`, whose value is a time
-    or a template tag."""
+    or a template tag. `conf` says that the text has a corosync.conf, in which only the certain names
+    count."""
     if not name[0].lower().endswith(b"token"):
         return conf and not re.search(_CERTAIN_NAME, name[0].lower())
     number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
@@ -257,20 +272,22 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     opening = max(near, text.rfind(b"<", near, start))
     tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
     pair = tag is not None and tag[1].startswith(b"nv")
+    # The tag is intact if it parses and contains the name, unless it is an open nvpair without a value.
     if tag and tag.end() > end and not (pair and b"value" not in tag[0] and tag[0][-2:] != b"/>"):
         attributes = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
-        holder = [
+        # The attribute whose value contains the name: a list with at most one item.
+        name_attributes = [
             attribute[1] for attribute in attributes if attribute.start() < start < attribute.end()
         ]
         # In an nvpair, the names of the attributes may be misspelt as well.
         return [
             (attribute.start(2) + 1, attribute.end(2) - 1)
             for attribute in attributes
-            if (attribute[1] == b"value" and b"name" in holder)
+            if (attribute[1] == b"value" and b"name" in name_attributes)
             or (
                 pair
-                and holder not in ([], [b"value"], [b"id"])
-                and attribute[1] not in (b"id", b"id-ref", *holder)
+                and name_attributes not in ([], [b"value"], [b"id"])
+                and attribute[1] not in (b"id", b"id-ref", *name_attributes)
             )
         ]
     return _in_damaged_tag(name, start - len(named[0]))
@@ -306,7 +323,8 @@ def _in_parameters(name: re.Match[bytes]) -> bool:
 
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
-    """Returns the place of what follows a name, up to where something else certainly begins."""
+    """Returns the place of what follows a name, up to where something else certainly begins; (0, 0) if the
+    name has no value."""
     text, before, in_params = name.string, _statement_before(name), _in_parameters(name)
     if is_secret_name(name[0]):
         at = _skip(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
@@ -332,8 +350,11 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
 
 
 def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tuple[int, int]:
+    """Returns the place of the value that begins at `at`, after `name=`. `before` is the statement up to
+    the name, and `in_params` says that the name is among the parameters of a resource."""
     quote = _open_quote(before)
     if quote:
+        # The whole pair is quoted, as in "passwd=a b", so the value goes up to the closing quote.
         end = _skip(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
         if end > at:
             following = _skip(_BLANKS, text, end + 1)
@@ -350,6 +371,7 @@ def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tup
 
 
 def _open_quote(before: bytes) -> bytes:
+    """Returns the quote that is still open at the end of a text; empty if there is none."""
     unclosed = re.search(rb"[\"']", re.sub(_QUOTED, b"", before.rpartition(b"<")[2]))
     return unclosed[0] if unclosed else b""
 
@@ -360,7 +382,7 @@ def _words_end(text: bytes, at: int, listed: bool) -> int:
         end = _skip(_SECRET_WORD, text, at)
         quote = text[end : end + 1]
         if quote in (b'"', b"'"):
-            # It is not closed, or in the next line if the text was wrapped.
+            # The quote is not closed, or only in the next line if the text was wrapped.
             wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
             return _skip(_REST_OF_LINE + wrapped, text, end)
         end = _skip(_WRAPPED, text, end) if end - at > _MIN_WRAPPED_LENGTH else end
@@ -385,14 +407,16 @@ _MOUNT_OPTION = re.compile(rb"[^\s,]+")
 _CHANGE = re.compile(rb"nvpair\[@id='[^']{0,300}?([^'-]{0,100})'\].{0,200}?@value=(.*)")
 """How Pacemaker logs a new value."""
 _KEY_SYNTAX = re.compile(rb"[\s{}]|(?<=\s)#")
+"""The characters of a key that affect how its line is parsed."""
 _GARBLED = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
-"""Typographic quotes, dashes and spaces are kept: they come from a web page, and are a finding."""
+"""Matches each character of a secret. Group 1 has those that get no star: line ends, and typographic
+quotes, dashes and spaces, which come from a web page and must still be found by the rules."""
 _REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
 _ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
 KEY_MIN = 128
 """The shortest key that corosync accepts. A shorter one might be guessed from its digest."""
 CUT_MIN = 80
-"""No quoted line is cut shorter than this."""
+"""hadoctor never shortens a log line to less than this, so a shorter line cannot end within a password."""
 
 
 class Masks:
@@ -409,16 +433,20 @@ class Masks:
             known.update(cib[start:end] for start, end in values(cib, lambda _: (0, 0)))
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
             public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
+        # A password of up to three characters would match too many other words.
         known = {
             password for password in known | set(map(_unescaped, known)) if len(password) > 3
         } - public
         self._in_messages = _any_of(known)
+        """Matches every known password."""
         self._beginnings = tuple(
             {password[:n] for password in known for n in range(4, min(len(password), 200))}
         )
+        """The beginnings of the passwords, for a line that was cut within one."""
         # Outside messages, a simple word or a number is more likely to mean something else.
         simple = re.compile(rb".{,7}|[a-z]+|[\d.]+")
         self._anywhere = _any_of({password for password in known if not simple.fullmatch(password)})
+        """Matches the passwords that are unusual enough to be masked in any text."""
 
     def text(self, data: bytes, path: str = "") -> bytes:
         """Masks the secrets in a file, or in the output of a command."""
@@ -442,6 +470,8 @@ class Masks:
 
 
 def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
+    """Masks the values of secret names, and replaces corosync keys. `word` matches one value."""
+
     def value_after(name: re.Match[bytes]) -> tuple[int, int]:
         sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
         value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
@@ -459,6 +489,8 @@ def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
 
 def _stand_in(key: bytes) -> bytes:
     """Returns a replacement for a key, with the same length and syntax, and equal for equal keys."""
+    # A digest keeps different keys different. A short or monotonous key could be guessed from it, and gets
+    # stars.
     if len(key) >= KEY_MIN and len(set(key)) >= 16:
         replacement = bytearray(shake_256(key).hexdigest(len(key))[: len(key)], "ascii")
     else:

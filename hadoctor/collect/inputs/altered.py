@@ -24,7 +24,9 @@ from hadoctor.syntax.corosync import parse
 from hadoctor.target import Target, Targets
 
 _REJECTION_REASONS = {CONF: REJECTED, CIB: "it is not valid XML"}
+"""Why an altered file cannot be used, for the notations that have a wording of their own."""
 _SURROUNDING_TEXT = {Alteration.PROMPT, Alteration.FENCE}
+"""The alterations that only add lines around the text."""
 _NEEDS_MANUAL_FIX = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
     *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
@@ -39,8 +41,8 @@ _FIX_TITLES = {
 
 
 def is_rejected_by_corosync(source: Source, target: Target) -> bool:
-    """Returns whether corosync rejects a text because of its syntax. If not, the text is checked as it
-    is."""
+    """Returns whether corosync rejects a text because of its syntax: a line does not parse, there is no
+    `totem` section, or a name is illegal."""
     file = CorosyncFile(parse(source, target), target)
     return (
         any(problem.refused for problem in file.document.problems)
@@ -57,22 +59,23 @@ def with_alteration_finding(
     `subject` was read from the restored text, so the only edit that fits the file is the one that restores
     it. `characters` names the look-alike characters that were replaced."""
     assert subject.source is not None
-    kind, text = subject.input.kind, subject.source
+    kind, restored = subject.input.kind, subject.source
     harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.harms(kind)]
     if not harmful and not characters:
         return subject._replace(allows=allow_no_edit)
+    # `allows` is set if edits are restricted, as in a script. The fix would replace the whole file.
     if _NEEDS_MANUAL_FIX.intersection(harmful) or subject.allows is not None:
         fix = guided("use the original file, or restore its plain text")
-    elif advice := _manual_fix_advice(file, text, harmful, characters):
+    elif advice := _manual_fix_advice(file, restored, harmful, characters):
         fix = guided(advice)
     else:
         title = _FIX_TITLES.get(harmful[0]) if len(harmful) == 1 else None
-        edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
+        edit = Edit(file.whole, restored.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
     why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
     finding = Finding(
         "; ".join(filter(None, (*(alteration.value for alteration in harmful), characters))),
-        _first_difference(file, text, shown=Alteration.PROMPT in harmful[:1]),
+        _first_difference(file, restored, shown=Alteration.PROMPT in harmful[:1]),
         why=f"{why}; the other findings are about the restored text",
         # How much Pacemaker reads of invalid XML depends on its release.
         blocks=None if kind == CIB else Blocks.LOAD,
@@ -80,11 +83,13 @@ def with_alteration_finding(
         fix=fix,
     )
     only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not characters
-    fact = subject.facts.get(PacemakerFile)
+    pacemaker_file = subject.facts.get(PacemakerFile)
+    # The finding is reported by a rule: for a corosync.conf by COR003 ("lines") or COR019 ("bytes"), and
+    # for a Pacemaker configuration by PCM001 or PCM007.
     known: dict[type, object] = (
         {AlteredConf: AlteredConf("lines" if only_surrounded else "bytes", finding)}
-        if isinstance(fact, Unknown)
-        else {PacemakerFile: fact._replace(altered=finding)}
+        if isinstance(pacemaker_file, Unknown)
+        else {PacemakerFile: pacemaker_file._replace(altered=finding)}
     )
     return subject._replace(
         facts=subject.facts.with_(known),
@@ -96,7 +101,9 @@ def with_alteration_finding(
 def _manual_fix_advice(
     file: Source, text: Source, harmful: list[Alteration], characters: str
 ) -> str:
-    """Returns what to do by hand if the restored text may be wrong; empty if it is certain."""
+    """Returns what to do by hand if `text`, the restored form of `file`, may be wrong; empty if it is
+    certain."""
+    # `cat -A` prints each byte above 127 as `M-` and another character.
     if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
         return "use the original file: cat -A has rewritten characters that are not ASCII"
     if not characters:
@@ -106,6 +113,7 @@ def _manual_fix_advice(
         return "type these words again: a soft hyphen may stand for '-' or for nothing"
     if invisible_in_value(text.text):
         return "replace them by hand: a quoted value also has an invisible one, which may be meant"
+    # A secret that its original line does not contain has been changed by the replacement.
     lines = original.split("\n")
     for start, end in text.secrets_within(0, len(text.data)):
         secret = text.text[start:end].partition("\n")[0].strip("\"'")
@@ -117,8 +125,9 @@ def _manual_fix_advice(
 def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
     """Returns the first place where the restored `text` differs from `file`.
 
-    With `shown`, the place is in the file itself, where secrets can be masked only if its lines are plain.
-    Otherwise it is in the restored text."""
+    The place is normally in the restored text: a report quotes its line, and might not recognise a secret
+    in an altered one. With `shown`, it is in the file itself, so that the report can quote a copied
+    prompt."""
     pairs = enumerate(zip(file.data, text.data, strict=False))
     at = next(
         (offset for offset, (old, new) in pairs if old != new), min(len(file.data), len(text.data))
@@ -130,20 +139,21 @@ def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes
     """Returns the text with ASCII characters in its syntax, and the names of the look-alikes replaced.
 
     The text is unchanged if the real program accepts them."""
-    text, typeset = data.decode("latin-1"), LookAlikeReplacer()
+    text, replacer = data.decode("latin-1"), LookAlikeReplacer()
     if kind == CONF:
-        return typeset.corosync(text).encode("latin-1"), typeset.cause
+        return replacer.corosync(text).encode("latin-1"), replacer.cause
     if kind == CIB:
-        plain = data if _is_well_formed(data) else typeset.xml(text).encode("latin-1")
-        return plain, typeset.cause
-    # A soft hyphen is either a hyphen or nothing: take what makes more sense to the shell.
-    candidates = [typeset.crm(text).encode("latin-1")]
-    if not typeset.cause:
+        plain = data if _is_well_formed(data) else replacer.xml(text).encode("latin-1")
+        return plain, replacer.cause
+    # A soft hyphen is either a hyphen or nothing: take the text in which the crm shell finds the fewest
+    # errors. The original wins a tie.
+    candidates = [replacer.crm(text).encode("latin-1")]
+    if not replacer.cause:
         return data, ""
     if SOFT_HYPHEN in text:
         candidates.append(LookAlikeReplacer("").crm(text).encode("latin-1"))
     best = min((data, *candidates), key=lambda candidate: _count_crm_errors(candidate, targets))
-    return best, "" if best is data else typeset.cause
+    return best, "" if best is data else replacer.cause
 
 
 def _is_well_formed(data: bytes) -> bool:
@@ -168,4 +178,5 @@ def _count_crm_errors(data: bytes, targets: Targets) -> int:
             refusal.refused and not refusal.missing for text in loaded for refusal in text.refusals
         )
     except TooLargeError:
+        # The size stands for a very high count, so that this text is not preferred.
         return len(data)

@@ -24,12 +24,14 @@ CHUNK = 256 * 1024
 XZ_MEMORY = 160 * MIB
 """`xz -9` needs 65 MiB; a header can ask for gigabytes."""
 DECOMPRESSORS: dict[bytes, Callable[[], Any]] = {
+    # Adding 16 makes zlib expect the header of gzip.
     rb"\x1f\x8b\x08": lambda: zlib.decompressobj(zlib.MAX_WBITS | 16),
     rb"BZh[1-9](?:1AY&SY|\x17rE8P)": bz2.BZ2Decompressor,
     rb"\xfd7zXZ\x00": lambda: lzma.LZMADecompressor(memlimit=XZ_MEMORY),
 }
 """The decompressor for each format, by a pattern for the first bytes of the data."""
 MAGIC_MAX = 10
+"""The number of bytes that the longest of these patterns needs."""
 
 
 class UnpackError(Exception):
@@ -123,7 +125,9 @@ class ArchiveEntry(NamedTuple):
     owner: str = ""
     """Empty if mode and owner were not recorded."""
     group: str = ""
+    """The name or the number of the group that owns it."""
     modified: float = 0.0
+    """The time of the last change in seconds since the epoch; 0 if unknown."""
 
 
 class UnpackBudget:
@@ -160,6 +164,7 @@ def is_archive(head: bytes) -> bool:
         start = next(decompressed(iter((head,))), b"")
     except UnpackError:
         return False
+    # A tar header has its magic word at offset 257.
     return head.startswith(ZIP_MAGIC) or start[257:263] in (b"ustar\0", b"ustar ")
 
 
@@ -182,6 +187,7 @@ def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[Archi
         ) as tar,
     ):
         while info := tar.next():
+            # The entry counts with its headers and padding. A negative size is passed on to be rejected.
             budget.admit(info.size if info.size < 0 else tar.offset - info.offset)
             # tarfile would accumulate its members and the PAX headers until the end of the archive.
             cast("Any", tar).members.clear()
@@ -194,10 +200,12 @@ def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[Archi
                     info.uname or str(info.uid),
                     info.gname or str(info.gid),
                 )
+                # 2**33 is the limit of the time field of a plain tar header.
                 modified = info.mtime if 0 <= info.mtime < 2**33 else 0
                 yield ArchiveEntry(
                     name, kind, size, stream.take(size), info.linkname, *access, modified
                 )
+            # HEADER_MAX applies to each entry anew.
             stream.header = 0
 
 
@@ -272,6 +280,8 @@ class _ForwardOnlyFile:
 
     def __init__(self, source: Iterator[bytes]) -> None:
         self._source = source
+        # `_buffer` has the rest of the last chunk. `header` counts the bytes that tarfile has read for the
+        # current entry.
         self._buffer = io.BytesIO()
         self._position = self.header = 0
 
@@ -289,6 +299,7 @@ class _ForwardOnlyFile:
         return b"".join(self.take(size))
 
     def take(self, size: int) -> Iterator[bytes]:
+        """Yields the next `size` bytes in chunks. Unlike `read`, it does not count them as header bytes."""
         if size < 0:
             raise UnpackError("the archive is damaged: its entries overlap")
         while size:
@@ -326,6 +337,7 @@ def _zip_entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry
                 safe_entry_name(info.filename.replace("\\", "/")),
                 _zip_content(archive, info),
             )
+            # The upper 16 bits hold the Unix mode.
             if name and stat.S_ISLNK(info.external_attr >> 16):
                 target = next(content, b"")[:HEADER_MAX].decode(errors="replace")
                 yield ArchiveEntry(name, "link", 0, iter(()), target)
@@ -336,6 +348,7 @@ def _zip_entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry
 
 
 def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[bytes]:
+    # The lowest flag bit means that the entry is encrypted.
     if info.flag_bits & 1:
         raise UnpackError("the archive is encrypted: unpack it first")
     # With the other methods, zipfile does not limit what one read unpacks.
@@ -366,8 +379,8 @@ def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
 def _read_backup(data: bytes, limit: int) -> dict[str, bytes]:
     """Returns the configurations in a pcs backup by name; empty for any other archive.
 
-    A backup has its files at the top level. A support bundle has them in a folder, so reading stops at the
-    first such entry."""
+    A backup has its files at the top level, except those in uidgid.d. A support bundle has them in a
+    folder, so reading stops at the first entry in any other folder."""
     contents = {}
     for entry in islice(entries(io.BytesIO(data), UnpackBudget(len(data))), _MAX_BACKUP_ENTRIES):
         if "/" in entry.name and not entry.name.startswith("uidgid.d/"):

@@ -40,7 +40,8 @@ def read_configuration(
         subject = _read_with_parts(Source(name, recognised.data), recognised.kind, targets, beside)
     if isinstance(subject, Input) or subject.source is None:
         return subject
-    # The reader of crm text drops colour codes wherever they are.
+    # `model/crm/session.py` drops colour codes wherever they are. The offsets in its text then differ from
+    # those in the file, as they do for a compressed file, so no edit can be applied.
     shifted = subject.read is None and subject.source.file.data != recognised.data
     return subject._replace(allows=allow_no_edit) if shifted or recognised.compressed else subject
 
@@ -55,6 +56,7 @@ def _read_restored(
     if recognised.kind == CONF:
         if why := too_large(CONF, recognised.data):
             return Input(name, CONF, why)
+        # Text that corosync accepts is checked as it is, even if it looks altered.
         if not altered.is_rejected_by_corosync(file, targets.corosync):
             return _read_with_parts(file, CONF, targets, beside)
     if not data.isascii():
@@ -64,7 +66,8 @@ def _read_restored(
         return subject
     template = subject.facts.get(Template)
     if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
-        # Tags may look like alterations, and placeholders are the first thing to fix.
+        # Tags may look like alterations, and placeholders are the first thing to fix. So the finding about
+        # the alteration is left out.
         return subject
     return altered.with_alteration_finding(subject, file, recognised.alterations, characters)
 
@@ -84,6 +87,8 @@ def _read_with_parts(
     if isinstance(first, Input):
         return first
     template = first.facts.get(Template)
+    # A template without readings could not be filled in. If the file has nothing else, the reason becomes
+    # the error of the whole input.
     answer = isinstance(template, Template) and not template.readings and template.answer
     if isinstance(answer, Unchecked) and not others:
         return first.input._replace(error=answer.why)
@@ -118,6 +123,7 @@ def _read_part(source: Source, kind: str, targets: Targets, beside: str | None) 
 
         template = templates.subject(source, kind, targets, read)
     subject = template or read(source)
+    # In a template or an extracted text, the remarks must be moved to their places in the user's file.
     if isinstance(subject, Input) or (source.file is source and not template):
         return subject
     from hadoctor.syntax.derived import relocate_remark
@@ -126,17 +132,20 @@ def _read_part(source: Source, kind: str, targets: Targets, beside: str | None) 
 
 
 def _read_plain(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+    """Reads one configuration without placeholders, together with the files in the folder `beside`."""
     if kind == CONF:
         from hadoctor.collect.inputs import corosync
 
         # An authkey or hosts file next to a file with another name may belong to something else.
-        near = beside if os.path.basename(source.name).startswith(CONF) else None
-        conf = corosync.subject(source, targets.corosync, near)
-        if near is None or not targets.distribution:
+        conf_folder = beside if os.path.basename(source.name).startswith(CONF) else None
+        conf = corosync.subject(source, targets.corosync, conf_folder)
+        # A chosen distribution means a planned upgrade. Only then is the CIB read, for the node names that
+        # COR024 proposes to add.
+        if conf_folder is None or not targets.distribution:
             return conf
         from hadoctor.collect.inputs.pacemaker import with_cib_names_beside
 
-        return with_cib_names_beside(conf, near)
+        return with_cib_names_beside(conf, conf_folder)
     from hadoctor.collect.inputs import pacemaker
 
     subject = pacemaker.subject(source, kind, targets)
@@ -160,5 +169,7 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
         known[SecretsFile] = SecretsFile(not os.path.islink(path) and would_git_add(path))
+    # If the folder has a corosync.conf or a template for one, `facts/groups.py` pairs this configuration
+    # with the corosync.conf of another folder only if their cluster names agree.
     apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
     return subject._replace(facts=subject.facts.merged(Facts(known)), beside=folder, apart=apart)

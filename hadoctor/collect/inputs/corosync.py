@@ -30,7 +30,8 @@ MISSING_FILES = {
 }
 """The reason to give when there is no such file next to a configuration."""
 _AGAINST_PCS_DEFAULTS = ("COR024", "NET008", "TOT015")
-"""The rules that advise against the defaults of pcs: no node names (0.9), names as addresses, one link."""
+"""The rules that advise against the defaults of pcs: no node names (pcs 0.9), names as addresses, one link.
+They are not reported for a file that pcs writes."""
 
 
 def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
@@ -38,6 +39,8 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
     it."""
     document = parse(source, target)
     known: dict[type, object] = {**MISSING_FILES, CorosyncFile: CorosyncFile(document, target)}
+    # If braces do not match, it is uncertain which section has which option. The rules that need a
+    # `Corosync` are then skipped.
     if document.nesting_sure:
         corosync = Corosync(document, target)
         known[CorosyncFile] = known[Corosync] = corosync
@@ -68,7 +71,9 @@ def changed_by_pcs(source: Source, targets: Targets) -> Subject:
     checked against corosync 3, which supports everything that pcs can change."""
 
     def keeps(code: str, finding: Finding) -> bool:
-        # The warning of QUO015 is about a setting that the file may have.
+        # An excerpt normally drops QUO015 (incomplete quorum device), which depends on the whole file. Its
+        # errors are kept here, but not its warning that no heuristics command is set: the existing file may
+        # have one.
         about_device = code == "QUO015" and finding.severity != Severity.WARNING
         return about_device or holds_in_excerpt(code, finding)
 
@@ -76,14 +81,15 @@ def changed_by_pcs(source: Source, targets: Targets) -> Subject:
 
 
 def _is_about_the_commands(code: str, _finding: Finding) -> bool:
+    """Returns whether a finding is about what the commands ask for, rather than about a default of pcs."""
     return code not in _AGAINST_PCS_DEFAULTS
 
 
 def uidgid(source: Source, target: Target) -> Subject:
     """Returns the facts of a file in uidgid.d."""
     document = parse(source, target)
-    beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
-    inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
+    companions = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
+    inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *companions))
     facts = Facts({UidgidFile: UidgidFile(document)}, inapplicable)
     return Subject(Input(source.name, "uidgid.d"), facts, remarks=corosync_remarks(document))
 
@@ -149,8 +155,10 @@ def _read_authkey(path: str) -> AuthkeyFile:
             head = stream.read(4096)
     except OSError:
         return AuthkeyFile(Source(path, b""), 0, in_git=None)
+    # sops marks each encrypted value, rather than the beginning of the file.
     sealed = head.startswith(ENCRYPTED_PREFIXES) or b"ENC[AES256_GCM," in head
-    # Git stores only the name of a symbolic link's target.
+    # Git stores only the name of a symbolic link's target, so a link cannot put the key into the
+    # repository.
     in_git = not os.path.islink(path) and would_git_add(path)
     return AuthkeyFile(Source(path, b""), size, sealed, in_git)
 
@@ -186,8 +194,8 @@ def _current_folder_name() -> str:
 # The SBD settings, which are also read next to a Pacemaker configuration.
 
 SETTINGS_FOLDERS = ("default", "sysconfig")
-"""The folders of `Distribution.settings`. Repeated so that a plain `check` need not import that
-table; a test compares them."""
+"""The folders in /etc in which distributions keep the environment files of services. They repeat
+`Distribution.settings` so that a plain `check` need not import that table; a test compares them."""
 
 
 def settings_paths(folder: str, service: str) -> list[str]:
@@ -225,6 +233,7 @@ def would_git_add(path: str) -> bool | None:
         folder, name = os.path.split(os.path.abspath(path))
     except OSError:
         return None
+    # Walk up to the root of the working tree, and collect the folders between it and the file.
     above: list[str] = []
     while not os.path.lexists(os.path.join(folder, ".git")):
         folder, part = os.path.split(folder)
@@ -245,8 +254,8 @@ def would_git_add(path: str) -> bool | None:
 
 
 def _is_ignored(root: str, parts: list[str]) -> bool | None:
-    """Returns whether git ignores a path; None if uncertain. An excluded folder excludes its content;
-    otherwise the last matching pattern decides."""
+    """Returns whether git ignores the path whose components below `root` are `parts`; None if uncertain. An
+    excluded folder excludes its content; otherwise the last matching pattern decides."""
     patterns = [
         (_decode_pattern(line), depth)
         for line, depth in _git_pattern_lines(root, parts, ".gitignore")
@@ -259,6 +268,7 @@ def _is_ignored(root: str, parts: list[str]) -> bool | None:
                 fits = _matches_pattern(
                     pattern.removeprefix("!"), parts[depth:end], end < len(parts)
                 )
+                # An uncertain match makes the verdict uncertain, a match sets it, and no match keeps it.
                 verdict = None if fits is None else not negated if fits else verdict
         if verdict is not False:
             return verdict
@@ -266,7 +276,8 @@ def _is_ignored(root: str, parts: list[str]) -> bool | None:
 
 
 def _matches_pattern(pattern: str, parts: list[str], is_folder: bool) -> bool | None:
-    """Returns whether a pattern matches this path, relative to the folder of the pattern's file."""
+    """Returns whether a pattern matches this path, relative to the folder of the pattern's file. Returns
+    None if a pattern with escapes or with several `**` may match."""
     if "\\" in pattern:
         return (
             None

@@ -48,7 +48,8 @@ from hadoctor.target import Targets
 
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
-"""No line of a plain configuration begins like this."""
+"""The signs of a paste: a line that begins like prose, a list, a gap or a prompt, or a time of day. A plain
+configuration has none of them."""
 
 
 def subjects(
@@ -132,8 +133,8 @@ def subjects_at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subje
 def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source | None:
     """Returns the text of an input if it may be a paste with command output, prose or gaps in it.
 
-    This quick test saves a full search of other inputs. A file with the name of a configuration is treated
-    as one, however damaged."""
+    This quick test saves searching all other inputs for such parts. A file with the name of a configuration
+    is never taken for a paste, however damaged it is."""
     path, kind, _ = subject if isinstance(subject, Input) else subject.input
     if notation_by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
         return None
@@ -159,7 +160,7 @@ Read = Callable[[str], Iterable[Subject | Input]]
 
 _MAY_ONLY_QUOTE = (folders.DOCUMENTS, folders.SCRIPTS)
 """The kinds of files that may only quote commands, such as the report of an earlier run. If no
-configuration is found in one, it is not listed as skipped."""
+configuration is found in such a file, it is not listed as skipped."""
 
 
 def search_path(
@@ -169,6 +170,8 @@ def search_path(
     passed."""
     if not os.path.isdir(path):
         for subject in _read_selected([path], read, ".", unread, search):
+            # A hook passes only some files, so the corosync.conf of the same cluster may be missing from
+            # the run.
             yield subject._replace(apart=True) if isinstance(subject, Subject) else subject
         return
     has_configuration, before = False, len(unread)
@@ -192,8 +195,11 @@ def _read_selected(
     unread: list[Unread],
     search: SearchOptions,
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations in `files`, and adds the skipped files to `unread`. The files that always
-    count come first, as they decide whether the others count."""
+    """Yields the configurations in `files`, and adds the skipped files to `unread`.
+
+    The files that always count come first. The kinds in `COUNTED_IF_ALONE` count only if there is no such
+    file (see `folders.py`). Probable copies and test data are read last, and only if nothing else was
+    found."""
     heuristics = FolderHeuristics(root)
 
     def read_chosen(chosen: ChosenFile) -> Iterator[Subject | Input]:
@@ -214,18 +220,19 @@ def _read_selected(
 
     named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
     optional, unlikely = [], {}
-    alone, empty = not search.hook, not search.hook
+    # A hook passes only some files of a folder, so neither flag can be concluded from them.
+    is_new_to_0_1, nothing_read = not search.hook, not search.hook
     for file in files:
         chosen = classify_file(file) if isinstance(file, str) else file
         if chosen is None:
             continue
-        alone = alone and not _was_read_by_0_1(chosen)
+        is_new_to_0_1 = is_new_to_0_1 and not _was_read_by_0_1(chosen)
         if isinstance(chosen, Unread):
             unread.append(chosen)
         elif isinstance(chosen, Input):
             yield chosen
         elif named and os.path.realpath(chosen.path) in named:
-            empty = False
+            nothing_read = False
             yield from read(chosen.path)
         elif why := skip_reason(chosen.path, root):
             unlikely[chosen] = why
@@ -233,21 +240,21 @@ def _read_selected(
             optional.append(chosen)
         else:
             for subject in read_counted(chosen):
-                empty = empty and not _is_configuration(subject)
+                nothing_read = nothing_read and not _is_configuration(subject)
                 yield subject
-    kinds = {*search.counted, *(folders.COUNTED_IF_ALONE if alone else ())}
+    kinds = {*search.counted, *(folders.COUNTED_IF_ALONE if is_new_to_0_1 else ())}
     for chosen in optional:
         if chosen.kind in kinds or search.uncounted:
             for subject in _read_optional(
                 chosen, read_chosen(chosen), unread, counts=chosen.kind in kinds
             ):
-                empty = False
+                nothing_read = False
                 yield subject
         elif chosen.sure:
             what = "a " + chosen.kind.removesuffix("s")
             unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
     for chosen, why in unlikely.items():
-        if empty and not chosen.kind:
+        if nothing_read and not chosen.kind:
             yield from read_counted(
                 chosen
             )  # Release 0.1 read it, and a folder without any file fails.
@@ -256,6 +263,8 @@ def _read_selected(
 
 
 def _with_heuristics(subject: Subject, chosen: ChosenFile) -> Subject:
+    """Adds the assumptions of `script_heuristics`, unless the file is a configuration by its name, saved
+    facts or a file in uidgid.d."""
     named = not chosen.kind and notation_by_name(os.path.basename(chosen.path))
     if named or subject.saved or subject.source is None or subject.input.kind == "uidgid.d":
         return subject
@@ -267,8 +276,8 @@ def _with_heuristics(subject: Subject, chosen: ChosenFile) -> Subject:
 
 
 def _was_read_by_0_1(file: ChosenFile | Unread | Input) -> bool:
-    """Returns whether release 0.1 read this file. The folder may then have passed, if only with a
-    baseline."""
+    """Returns whether release 0.1 of hadoctor read this file, or tried to. A check of its folder may then
+    have passed, if only with a baseline, and further kinds of files must not make it fail now."""
     if isinstance(file, ChosenFile):
         return bool(file.notation)
     name = os.path.basename(file.path)
@@ -296,8 +305,8 @@ def _mark_uncounted_parts(
 
 
 def _quotes_conf(subject: Subject) -> bool:
-    """Returns whether a text file has several lines that are neither a setting nor the edge of a
-    section."""
+    """Returns whether a `.txt` file is notes that quote a corosync.conf: more than two of its lines are
+    neither a setting nor the edge of a section."""
     name, source = os.path.basename(subject.input.path), subject.source
     if subject.input.kind != CONF or source is None or not name.endswith(".txt") or CONF in name:
         return False
@@ -316,6 +325,7 @@ def _is_notes(subject: Subject) -> bool:
     file = subject.facts.get(PacemakerFile)
     if not isinstance(file, PacemakerFile) or file.notation != CRM:
         return False
+    # `near` is set if the line resembles a statement, which suggests a typo rather than prose.
     return sum(refusal.stage is Stage.SYNTAX and not refusal.near for refusal in file.refusals) > 2
 
 
@@ -328,11 +338,15 @@ def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
 
 
 def _read_optional(
-    chosen: ChosenFile, subjects: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
+    chosen: ChosenFile,
+    file_subjects: Iterable[Subject | Input],
+    unread: list[Unread],
+    *,
+    counts: bool,
 ) -> Iterator[Subject | Input]:
     """Yields the configurations of a file that counts only on request, and lists in `unread` those that
     cannot be checked."""
-    for subject in subjects:
+    for subject in file_subjects:
         if (
             isinstance(subject, Subject)
             and _is_chosen_by_content(subject, chosen)

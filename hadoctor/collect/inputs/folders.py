@@ -13,10 +13,9 @@ from hadoctor.collect.inputs.language import CIB, CONF, CRM, FACTS, TEMPLATES, r
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.source import Source
 
-# Which findings in a folder affect the exit code.
-#
-# Release 0.1 read only plain configurations with usual names, and crm commands. A pipeline that passes
-# with it must not fail because of other files, so their findings count only if the user asks for that.
+# Which findings in a folder affect the exit code ("count"). Release 0.1 of hadoctor read only plain
+# configurations with usual names, and crm commands. A pipeline that passes with it must not fail because of
+# other files, so their findings count only if the user asks for that with `--count`.
 
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"
@@ -25,9 +24,10 @@ CONFIGURATIONS = "configurations"
 DOCUMENTS = "documents"
 COUNTING_TEMPLATES = "templates"
 KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, COUNTING_TEMPLATES)
+"""The kinds of files that `--count` accepts."""
 COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
-"""The kinds that count in a folder in which release 0.1 found nothing: there, the check has always
-failed."""
+"""The kinds that count without `--count` in a folder in which release 0.1 found nothing. That release
+failed on such a folder, so no passing pipeline can break."""
 
 ALWAYS_COUNTED = (CONF, CRM, CIB, FACTS)
 """The notations of release 0.1."""
@@ -37,11 +37,12 @@ _SKIPPED_BY_0_1 = (
     rb"|Resource: \S+ \(class=|Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:|Cluster Properties:"
     rb"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:)"
 )
+"""The signs of pcs commands and of the output of pcs. Release 0.1 skipped such files."""
 
 
 def was_read_by_0_1(name: str, kind: str, head: bytes) -> bool:
     """Returns whether release 0.1 read a file that is found by its content. This must never accept more
-    files than that release did."""
+    files than that release did, as their findings would begin to count."""
     if kind not in ALWAYS_COUNTED or (name.lower().endswith(".sh") and kind != CRM):
         return False
     if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
@@ -68,8 +69,8 @@ def notations(subject: Subject) -> frozenset[str]:
 
 
 def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
-    """Returns the notations that do not count in a file that always counts because of the notation
-    `known`."""
+    """Returns the notations that do not count in a file that always counts because of the notation `known`.
+    Only a file with embedded configurations has any."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
     return notations(subject) - {known}
@@ -114,6 +115,7 @@ _LIKELY_NAME = re.compile(
     r"|\.crm\b",
     re.IGNORECASE,
 )
+"""A name that suggests a configuration, though it is not the usual one."""
 _PLAIN_COPY = (
     r"(?i)(?:~|\.(?:bak|old|orig|save|saved|example|sample|dist|rpm\w+|dpkg-\w+|ucf-\w+|sw[a-p]|tmp)"
     r"|[.-]\d{6}[\w.:-]*)$"
@@ -123,6 +125,7 @@ COPY = re.compile(
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
 )
+"""The names of `_PLAIN_COPY`, and further names of copies that release 0.1 may have read."""
 _TEST_PATH = (
     r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
     r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
@@ -132,7 +135,9 @@ _CONFIGURES = re.compile(
     rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
     rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
 )
+"""A command that configures a cluster, or the `totem` section of a corosync.conf."""
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
+"""The names of Pacemaker's archived CIBs and scheduler inputs."""
 _BUNDLE_MARKERS = {
     "ha.txt": "basic-environment.txt",
     "sysstats.txt": "sysinfo.txt",
@@ -164,12 +169,12 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
     """Yields the files in a folder and its subfolders, in order, without hidden folders. An Input is a
     folder that cannot be read."""
     errors: list[OSError] = []
-    inside = os.path.join(os.path.realpath(path), "")
+    root_prefix = os.path.join(os.path.realpath(path), "")
     for folder, folders, files in os.walk(path, onerror=errors.append):
         folders[:] = sorted(folder for folder in folders if not folder.startswith("."))
         yield from map(os.path.join(folder, "").__add__, sorted(files))
         for link in filter(os.path.islink, (os.path.join(folder, name) for name in folders)):
-            if not os.path.join(os.path.realpath(link), "").startswith(inside):
+            if not os.path.join(os.path.realpath(link), "").startswith(root_prefix):
                 yield Unread(link, "a link to another folder; give it by name to check it")
     for error in errors:
         name = str(error.filename)
@@ -181,7 +186,8 @@ def tracked_files(path: str) -> Iterator[str | Input]:
     """Yields the files of `walk` that Git tracks, or would after the next commit."""
     import subprocess
 
-    # The file system monitor is a program that the repository's settings name.
+    # The repository's settings can name any program as the file system monitor, and git would run it. So
+    # the monitor is turned off.
     command = ("git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "-z", "--", path)
     try:
         process = subprocess.run(command, capture_output=True, check=False)
@@ -236,6 +242,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
         return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
         return Unread(file, "a template") if name.endswith(TEMPLATES) else ChosenFile(file)
+    # A name such as corosync.conf.bak only begins like the real one, and is handled as `likely` below.
     named = "" if name.startswith(CONF) and name != CONF else language.notation_by_name(name)
     named = named if named in ALWAYS_COUNTED else ""
     likely = not named and _LIKELY_NAME.search(name) is not None
@@ -251,7 +258,8 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     try:
         head = head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
     except OSError as error:
-        # Reading it will fail the run, as it does for a file that is given by name.
+        # The file is chosen although it cannot be read, so that the run fails, as it does for a file that
+        # is given by name.
         if named or (likely and isinstance(error, PermissionError)):
             return ChosenFile(file)
         denied = usual and isinstance(error, PermissionError)
@@ -279,6 +287,8 @@ def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
 def _classify_by_content(
     file: str, name: str, head: bytes, *, usual: bool
 ) -> ChosenFile | Unread | None:
+    """Classifies a file by its first bytes, `head`. `usual` says that its name is usual for a
+    configuration."""
     if foreign.is_packed(head) or (b"\0" in head and not usual):
         return None
     kind = language.certain_kind(name, head[:_HEAD_SIZE]) if usual else ""
@@ -292,7 +302,8 @@ def _classify_by_content(
     elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
         return None
     else:
-        # Here the content decides: corosync.conf.sh is a script.
+        # `recognise` takes any name that begins with corosync.conf for one. That prefix is removed so that
+        # the content decides: corosync.conf.sh is a script.
         kind, why, *_ = language.recognise(name.removeprefix(CONF), head[:_HEAD_SIZE])
         if not kind:
             is_output = name.endswith(".txt") and foreign.describe_tool_output(
@@ -315,12 +326,14 @@ def _classify_by_content(
 
 
 def _has_tags(file: str, kind: str, head: bytes) -> bool:
-    """Returns whether it has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these files,
-    so they do not count. In crm text and XML, braces can also be part of a value."""
+    """Returns whether a file has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these
+    files, so they do not count. In crm text and XML, braces can also be part of a value, such as a
+    password."""
     if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
         return False
 
     def has(pattern: bytes) -> bool:
+        # Comments match first and leave group 1 empty, which skips them.
         return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
 
     if kind == CONF or file.endswith(TEMPLATES):

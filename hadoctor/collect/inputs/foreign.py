@@ -20,14 +20,18 @@ _HEAD_SIZE = 65536
 COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")
 """Files that are read together with a configuration next to them."""
 SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
+"""The endings of source code in other programming languages."""
 _PAGES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
 """Files that may contain a configuration; crm shell commands are read from them."""
 _CIB = r"<(?:cib|configuration)[\s/>]"
 _CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname=|<crm_config[\s/>]"
 _DELETE_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
+"""A table for `str.translate` that deletes control characters, except NUL, white space and ESC."""
 BINARY = "binary data, not a configuration"
 _DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
 _CRMSH_FILE_SIGNS = (("\n%generate", r"(?m)^%name "), ("\nactions:", r"(?m)^shortdesc:"))
+"""Pairs of a substring that is fast to search for and a pattern, for templates and scripts of the crm
+shell."""
 _JSON = r"\s*(?:\{\s*(?:\"|\}\s*\Z)|\[\s*(?:[\"{\[\]]|-?\d+\s*[,\]]))"
 
 
@@ -38,7 +42,9 @@ class _Output(NamedTuple):
     hint: str
     pattern: str
     what: str
+    """What the text is, for the message."""
     instead: str
+    """What the user should do instead."""
 
 
 _GIVE_CIB = "give the CIB instead: pcs cluster cib > cib.xml"
@@ -80,8 +86,9 @@ _WEAK_SIGNS = (
 
 
 def is_packed(data: bytes) -> bool:
-    """Returns whether it is compressed or an archive."""
+    """Returns whether data is compressed (gzip, bzip2, xz) or an archive (zip, tar)."""
     magic = (b"\x1f\x8b", b"BZh", b"\xfd7zXZ\0", b"PK\x03\x04")
+    # A tar header has its magic word at offset 257.
     return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
 
 
@@ -89,10 +96,12 @@ def describe_binary(data: bytes) -> str:
     """Returns the message for a binary file that is recognised by its first bytes."""
     if data.startswith(b"\x28\xb5\x2f\xfd"):
         return "zstd data; unpack it first: zstdcat FILE | hadoctor check -"
+    # RTF, and the binary format of Microsoft Office.
     if data.startswith((b"{\\rtf", b"\xd0\xcf\x11\xe0")):
         return "a document of a word processor; save it as plain text"
     if is_packed(data):
         return "damaged, or compressed twice; unpack it first"
+    # Programs, PDF, PNG and databases.
     return (
         BINARY if data.startswith((b"\x7fELF", b"%PDF-", b"\x89PNG", b"SQLite format 3\0")) else ""
     )
@@ -125,14 +134,15 @@ def describe_unreadable(text: str) -> str:
     """Returns the message for an empty file or binary data."""
     if not text.strip("\0 \t\r\n\f\v"):
         return EMPTY
+    # A text counts as binary if more than 5% of its beginning is NUL bytes.
     return (
         BINARY if is_noise(text) or text.count("\0", 0, 4096) > min(len(text), 4096) // 20 else ""
     )
 
 
 def is_noise(text: str) -> bool:
-    """Returns whether a text has many control characters. NUL bytes do not count: a crash can fill a real
-    configuration with them."""
+    """Returns whether more than 5% of the beginning of a text is control characters. NUL bytes do not
+    count: a crash can fill a real configuration with them."""
     head = text[:4096]
     return len(head) - len(head.translate(_DELETE_CONTROLS)) > max(2, len(head) // 20)
 
@@ -171,8 +181,10 @@ def without_comments(text: str) -> str:
 
 
 def describe_embedded(base: str, text: str, *, commands: bool = False) -> str:
-    """Returns the message for a configuration inside a program, a web page or a playbook. If the text has
-    `commands`, only programs get a message, as commands are read from the other files."""
+    """Returns the message for a configuration inside a program, a web page or a playbook.
+
+    `commands` says that the configuration consists of commands. The package `embedded` reads those from
+    scripts, documents and playbooks, so only programs get a message then."""
     embedded = base.lower().endswith(SOURCES if commands else (*SOURCES, *_PAGES))
     if not embedded and (commands or not text.startswith("#!")):
         return ""

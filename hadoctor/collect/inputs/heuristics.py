@@ -28,7 +28,9 @@ from hadoctor.finding import Finding, Reach, Reported
 from hadoctor.source import Source, Span, shown, suggest
 
 SYNTAX_RULES = frozenset({"COR002", "COR003", "COR019", "COR038", "PCM001"})
+"""The rules about lines that do not parse."""
 NO_FENCING_RULES = frozenset({"FEN001", "FEN027", "QUO005"})
+"""The rules that report that fencing is turned off."""
 _INLINE_COMMENT_RULE = "COR004"
 _OLD_PCS_RULE = "PCM271"
 _UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
@@ -39,11 +41,14 @@ _NO_COMMAND = r"(?m)^(?!(?:sudo )?(?:pcs|crm) )[^\s#]"
 _TEMPLATE = r"(?i)te?mpl|tpl"
 _NEXT_COMMAND = r"\b(?:pcs|crm)[ \t(]|```"
 _GAP = re.compile(r"(?m)^[ \t]*[\[(<]?(?:\.{3,}|\xe2\x80\xa6)[\])>]?[ \t\r]*$")
+"""A line with only an ellipsis."""
 _CAPITALS = re.compile(r"(?m)^[ \t]*(?:#|subsys:).*|INFINITY|([A-Z]{2})")
+"""Group 1 matches two capitals, as in a placeholder word. Comments, `subsys:` and INFINITY are skipped."""
 _SUBSTITUTION = re.compile(
     r"""(?:\bs[/|#@,!%~:]|\b(?:replace|g?sub!?)\( ?["']|\bregexp[:=] ?["']?)[\\<%@_{\[]{0,4}"""
     r"([A-Z][A-Z\d_]{2,80})(?![a-z])"
 )
+"""A replacement by sed, Python, Ruby or Ansible. Group 1 is the word in capitals that is replaced."""
 _PROGRAM_SUFFIXES = (
     ".sh",
     ".bash",
@@ -64,6 +69,7 @@ class FolderHeuristics:
     def __init__(self, root: str) -> None:
         self._root = os.path.join(os.path.abspath(root), "")
         self._programs: dict[str, list[tuple[str, str]]] = {}
+        """For each folder searched so far, the name and text of its programs with a substitution."""
 
     def with_assumptions(self, subject: Subject, chosen: ChosenFile) -> Subject:
         """Returns the subject with the assumptions about its file."""
@@ -76,7 +82,8 @@ class FolderHeuristics:
             *_assumptions_by_kind(subject, chosen, file),
             *self._used_together(chosen),
         )
-        # A fix would depend on the same assumption.
+        # An automatic fix would be wrong if the text is an excerpt or is filled in later, so none is
+        # allowed then.
         return with_assumptions(
             subject._replace(allows=allow_no_edit) if about_text else subject, assumptions
         )
@@ -114,13 +121,15 @@ class FolderHeuristics:
     def _used_together(self, chosen: ChosenFile) -> Iterator[Assumption]:
         """Yields the assumption that a file is in use together with others, if only its name and place
         suggest it."""
-        *folders, name = os.path.abspath(chosen.path).removeprefix(self._root).split(os.sep)
+        *parents, name = os.path.abspath(chosen.path).removeprefix(self._root).split(os.sep)
         plain = os.path.join(os.path.dirname(chosen.path), CONF)
-        # Unlike corosync-udpu.conf, corosync.conf.node2 is evidently the file of another node.
+        # corosync-udpu.conf next to a corosync.conf is probably an alternative to it. With a digit, as in
+        # corosync.conf.node2, it is rather the file of another node.
         variant = chosen.notation == CONF and name != CONF and not re.search(r"\d", name)
         if chosen.kind or (variant and os.path.lexists(plain)):
             yield Assumption(_IF_USED_TOGETHER, spans_files)
-        elif copies := {folder for folder in folders if COPY.search(f".{folder}")}:
+        # The dot makes the name of a folder such as `backup` look like the ending of a copy.
+        elif copies := {folder for folder in parents if COPY.search(f".{folder}")}:
             yield Assumption(_IF_USED_TOGETHER, _crosses_folders(copies))
 
 
@@ -132,8 +141,12 @@ def _assumptions_by_kind(
     printed = subject.input.kind in (CIB, PCS_CONFIG)
     is_document = chosen.kind == folders.DOCUMENTS
     is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
+    # Nothing is assumed about a file that always counts, or about what a program has printed, unless it is
+    # a template. Printed text in a document may have been edited.
     if not is_template and (not chosen.kind or (printed and not is_document)):
         return
+    # If PCM271 finds the syntax of pcs 0.9, the other findings that only say that the text is for Pacemaker
+    # 1 would repeat it.
     yield Assumption(
         "written for pcs 0.9, and so for Pacemaker 1",
         lambda code, finding: code != _OLD_PCS_RULE and _is_about_pacemaker_1(finding),
@@ -175,8 +188,8 @@ def _is_wrong_in_any_guide(code: str, finding: Finding) -> bool:
     """Returns whether a finding holds even in a guide, which has alternatives, remarks and values to
     replace.
 
-    None of those explains a word that has a correction, or two statements of one block that contradict each
-    other."""
+    Two kinds of findings cannot be explained by those: a wrong word for which there is a fix, and
+    statements within one command or block that contradict each other."""
     if finding.reach is Reach.WORD:
         return finding.fix is not None and code not in (*SYNTAX_RULES, _INLINE_COMMENT_RULE)
     return finding.reach is Reach.PLACES and bool(finding.notes) and not _spans_commands(finding)
@@ -186,7 +199,8 @@ def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
     """Returns whether a finding holds even if other steps add to a script, or some of its commands never
     run.
 
-    Turning fencing off is always explicit; `script_heuristics` looks for a step that turns it on again."""
+    A finding that fencing is off holds, as it comes from an explicit command and not from a missing one.
+    `script_heuristics` separately looks for a step that turns fencing on again."""
     if code in NO_FENCING_RULES or finding.reach is Reach.WORD:
         return True
     return holds_in_excerpt(code, finding) and not _spans_commands(finding)
@@ -195,6 +209,8 @@ def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
 def _spans_commands(finding: Finding) -> bool:
     """Returns whether another command or block begins between the places of a finding."""
     starts = [at.start for at in _places(finding)]
+    # The text extends far enough to include a command at the last place. Its first character is skipped, so
+    # that the command at the first place does not match.
     between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
     return re.search(_NEXT_COMMAND, between[1:]) is not None
 
@@ -218,13 +234,13 @@ def _may_be_in_gap(code: str, finding: Finding) -> bool:
 
 def _depends_on(words: set[str], *, whole_lines: bool) -> Callable[[str, Finding], bool]:
     """Returns a test for whether a finding depends on one of these placeholder words. With `whole_lines`, a
-    word represents lines, so nothing is known to be missing."""
+    word stands for whole lines, which may contain whatever a finding says is missing."""
 
     def depends(code: str, finding: Finding) -> bool:
         lines = (at.source.line_bytes(at.line).decode("latin-1") for at in _places(finding))
-        shown = "\n".join((finding.message, *lines))
+        quoted_text = "\n".join((finding.message, *lines))
         missing = whole_lines and not holds_in_excerpt(code, finding)
-        return missing or any(word in shown for word in words)
+        return missing or any(word in quoted_text for word in words)
 
     return depends
 
@@ -237,12 +253,12 @@ def spans_files(_code: str, finding: Finding) -> bool:
     return len({at.source.name for at in _places(finding)}) > 1
 
 
-def _crosses_folders(folders: set[str]) -> Callable[[str, Finding], bool]:
+def _crosses_folders(folder_names: set[str]) -> Callable[[str, Finding], bool]:
     """Returns a test for whether a finding has places inside and outside the folders with these names."""
 
     def leaves(_code: str, finding: Finding) -> bool:
         paths = (os.path.abspath(at.source.name).split(os.sep) for at in _places(finding))
-        return len({folders.issubset(path) for path in paths}) > 1
+        return len({folder_names.issubset(path) for path in paths}) > 1
 
     return leaves
 
@@ -270,21 +286,28 @@ MANY_SYNTAX_ERRORS = 6
 
 _PLAIN_SUFFIXES = (".conf", ".xml", ".cib", ".json", ".pcs")
 _WHOLE_COMMAND_RULES = frozenset({"FEN043", "PCM001", "RES002"})
+"""The rules that can be caused by a command whose end is missing."""
 _MAX_LINE_LENGTH = 2000
 _MAX_FILES = 1000
 
 _MARKUP = (
     r"&(?:quot|amp|lt|gt|nbsp);|</?(?:b|br|code|em|p|pre|span|strong)\b|\*\*\w|\w\\_|%\{|\$\$\w"
 )
+"""Remains of HTML or Markdown, and the escapes and variables of other languages."""
 _QUOTED = r""""[^"]*"|'[^']*'|(?:^|\s)#(?!\s*(?:pcs|crm|sudo) ).*"""
+"""Quoted strings, and comments that are not a command after a root prompt."""
 _ANNOTATION = r"\s(?://|<-+|<=+|-+>|;)\s*\w|\s\(\w+ [^()=]*\)|[^\W\0-\x7f]|[←-⇿　-〿！-￯]"
+"""A remark in a command line: after `//`, an arrow or `;`, in parentheses, or in letters or symbols outside
+ASCII."""
 _STAND_IN = (
     r"(?!INFINITY)[A-Z][A-Z_]+[A-Z\d_]*|[A-Za-z]+(?:[/|][A-Za-z]+)+|[\dxX.]*\.[xX]{1,3}(?:\.[\dxX.]+)?"
     r"|(?i:your[\w.-]+|score|interval|value)"
 )
+"""A value for the reader to replace: `VIP_ADDRESS`, `yes/no`, `10.0.x.x`, `your_ip`."""
 _REJECTED = r"\s*(?:Error|ERROR|usage): "
 _CALLED_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
 _CONTINUATION = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
+"""The beginning of a line that can only continue a command."""
 _ENABLES_FENCING = (
     r"""stonith-enabled=["']?(?:(?i:true|yes|on)\b|[{$<])|property unset stonith-enabled"""
 )
@@ -307,6 +330,7 @@ def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Ite
             lambda code, finding: (
                 finding.at.source.name == file.name and bool(affects(code, finding))
             ),
+            # `refuted`: the sign is in the text, so the affected findings are not checked.
             True,
         )
 
@@ -347,8 +371,9 @@ def _line(at: Span, offset: int = 0) -> str:
 
 def _next_line(at: Span) -> str:
     """Returns the line after the command at a place, skipping its continuation lines."""
-    continued = (n for n in range(50) if not _line(at, n).rstrip().endswith("\\"))
-    return _line(at, next(continued, 0) + 1)
+    # The offsets of the lines that do not end with a backslash. The first one ends the command.
+    last_lines = (n for n in range(50) if not _line(at, n).rstrip().endswith("\\"))
+    return _line(at, next(last_lines, 0) + 1)
 
 
 def _is_operation(code: str, finding: Finding) -> bool:
@@ -379,10 +404,12 @@ def _is_stand_in(_code: str, finding: Finding) -> object:
     """Returns whether a finding is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script
     replaces."""
     at, file_text = finding.at, finding.at.source.text
+    # The agent is given as in the manual: `class:provider:type`.
     if re.search(r"(?i)\b(?:class|standard):provider:", _line(at)):
         return True
     if finding.fix and finding.fix.edits:
         return False  # It is known what was meant.
+    # A variable is a stand-in if the script sets it to nothing or to a stand-in.
     if name := re.match(r"""(?:[\w-]*=)?["']?\$\{?(\w+)""", file_text[at.start : at.start + 200]):
         assigned = re.search(rf"""\b{name[1]}=["']?([^\s"']*)""", file_text)
         return assigned and (not assigned[1] or re.fullmatch(_STAND_IN, assigned[1]))
@@ -391,6 +418,8 @@ def _is_stand_in(_code: str, finding: Finding) -> object:
         return False
     value = re.split(r"=|:\s", text)[-1].strip("\"' ")
     replaced = value and re.search(rf"\bsed\b.{{0,40}}\bs[/|#@]{re.escape(value)}[/|#@]", file_text)
+    # A finding with notes compares the value with other places. A word in capitals is then taken for a real
+    # name, unless it has an underscore.
     compared = (
         finding.notes and "_" not in value
     )  # Names such as the SID of SAP are in capitals, too.
@@ -398,6 +427,7 @@ def _is_stand_in(_code: str, finding: Finding) -> object:
 
 
 def _is_annotated(_code: str, finding: Finding) -> object:
+    """Returns whether a finding is caused by a remark that the author wrote into the command line."""
     line = _line(finding.at)
     command = re.search(r"\b(?:pcs|crm)[ (].*", line)
     code = re.sub(r"^crm\(.*?#", "", command[0]) if command else line
@@ -415,6 +445,8 @@ def _is_foreign(code: str, finding: Finding) -> bool:
 
     known = sorted(KEYWORDS) if code == "PCM001" else [option.key for option in OPTIONS]
     first_word = re.split(r"[\s:{=]", line.strip())[0]
+    # A line that begins like a statement or an option is foreign only if it was read as crm text, and its
+    # paragraph has no other sign of crm text.
     if first_word in known or suggest(first_word, known):
         return code == "PCM001" and not _is_among_crm(finding.at)
     return not re.fullmatch(r"\s*[a-z_\d{}]+\s*", line) and not re.match(_CONTINUATION, line)
@@ -434,11 +466,13 @@ def _is_among_crm(at: Span) -> bool:
 
 
 def _is_known_mistake(_code: str, finding: Finding) -> object:
+    """Returns whether an error message follows the command, or the line before it calls it wrong."""
     at = finding.at
     return re.match(_REJECTED, _next_line(at)) or re.match(_CALLED_WRONG, _line(at, -1))
 
 
 def _is_wrapped(code: str, finding: Finding) -> object:
+    """Returns whether the command seems to go on in the next line, though it has no backslash."""
     return code in _WHOLE_COMMAND_RULES and re.match(_CONTINUATION, _next_line(finding.at))
 
 
@@ -461,6 +495,7 @@ def _shows_fencing_too(code: str, finding: Finding) -> object:
 def _creates_resource_twice(code: str, finding: Finding) -> bool:
     """Returns whether a contradiction is in a text that creates a resource twice. pcs rejects that, so such
     a text is not run from top to bottom."""
+    # These rules report constraints that contradict each other, or that name a member of a group.
     if code not in ("CON005", "CON008"):
         return False
     ids = re.findall(r"resource create ([\w.-]+)\s", without_comments(finding.at.source.text))
@@ -481,6 +516,7 @@ def _enables_fencing_nearby(path: str) -> bool:
             code = without_comments(head_of(other, 65536).decode("latin-1"))
         except OSError:
             continue
+        # A script with `cluster setup` builds another cluster, and is not a later step.
         if "cluster setup" not in code and re.search(_ENABLES_FENCING, code):
             return True
     return False

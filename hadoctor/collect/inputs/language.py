@@ -57,9 +57,11 @@ _CRM_ONLY = (
 )
 _PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
 _STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
+"""The beginning of a statement of the crm shell."""
 _SECTION = (
     r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{(?!\{ ?\w)"
 )
+"""The beginning of a section that only a corosync.conf has."""
 _ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
 _SHARED_SECTION = (
     # Other programs have these sections, too, so their first line must be a corosync option.
@@ -67,6 +69,7 @@ _SHARED_SECTION = (
     r"(?:[ \t]*(?:#[^\n]*)?\n)*[ \t]*([\w.]+)[ \t]*:"
 )
 _PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
+"""A `key:` with an underscore, as most options of corosync have."""
 _BRACE = r"(?m)(?:[{]|^[ \t]*[}])[ \t\r]*$"
 _COROSYNC_SECTIONS = ("totem", "nodelist", "quorum")
 _ALTERED = (
@@ -74,7 +77,10 @@ _ALTERED = (
     rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
 )
 _ALTERATION_SIGNS = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
+"""Bytes that suggest an alteration: UTF-16, colour codes, `cat -A`, HTML, no-break spaces, and the frames
+that `bat` draws."""
 TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
+"""The endings of the file names of templates."""
 
 
 class Notation(NamedTuple):
@@ -149,6 +155,7 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
 
 def too_large(kind: str, data: bytes) -> str:
     """Returns a message about the limit that a text exceeds; empty if there is none."""
+    # A text this small is below every limit.
     if len(data) < _HEAD_SIZE:
         return ""
 
@@ -160,6 +167,7 @@ def _may_be_altered(data: bytes) -> bool:
     files."""
     ends = data if len(data) < 2 * _HEAD_SIZE else data[:_HEAD_SIZE] + b" " + data[-_HEAD_SIZE:]
     bare = ends.strip()
+    # Besides those signs: no LF line ends, a host name in front, or other text around JSON or XML.
     return (
         any(trace in ends for trace in _ALTERATION_SIGNS)
         or b"\n" not in bare
@@ -176,6 +184,7 @@ def may_be_typeset(recognised: Recognised) -> bool:
     if recognised.data.isascii():
         return False
     return recognised.kind != CONF or bool(
+        # These bytes begin the UTF-8 forms of typographic spaces, dashes, quotes and ligatures.
         re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", recognised.data)
     )
 
@@ -194,6 +203,7 @@ def may_have_placeholders(data: bytes, kind: str) -> bool:
     angle = (b'="<', b"='<", b"<%", b"&lt;") if kind == CIB else (b"<",)
     if any(sign in data for sign in (b"@", b"%%", b"__", b"`", *angle)):
         return True
+    # `$id=` and `$role=` are syntax of the crm shell, and a brace at the end of a line opens a section.
     if b"$" in data and data.count(b"$") > data.count(b"$id=") + data.count(b"$role="):
         return True
     return data.count(b"{") > data.count(b"{\n") + data.count(b"{\r\n")
@@ -206,17 +216,18 @@ def notation_by_name(base: str) -> str:
 
 
 def _identify(name: str, text: str) -> Recognised:
+    """Returns the notation of a text, or why it has none. Only `kind` and `why` of the result are set."""
     if is_saved(text):
         return Recognised(FACTS)
     base = name.rpartition("/")[2]
     named = notation_by_name(base)
     if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
-        other = foreign.describe_xml(text)
-        return Recognised("" if other else CIB, other)
-    if within := _embedded_notation(name, text):
-        return Recognised(within)
-    if other := _describe_foreign(text, named):
-        return Recognised("", other)
+        message = foreign.describe_xml(text)
+        return Recognised("" if message else CIB, message)
+    if embedded_kind := _embedded_notation(name, text):
+        return Recognised(embedded_kind)
+    if message := _describe_foreign(text, named):
+        return Recognised("", message)
     code = foreign.without_comments(text) if base.endswith(embedded.WITH_COMMENTS) else text
     kind = named or _notation_by_content(code.replace("\xc2\xa0", " "))
     # The content counts more than the name, where it leaves no doubt.
@@ -234,18 +245,20 @@ def _identify(name: str, text: str) -> Recognised:
     if not kind:
         return Recognised("", foreign.describe_other_file(base, text))
     is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
+    # `_embedded_notation` has found no command that this script runs, so it can only mention them.
     if is_script and (not _notation_by_content(text) if named else NOTATIONS[kind].commands):
         return Recognised("", foreign.ONLY_QUOTES)
     if kind == CRM and not named and _only_holds_crm(base, code):
         return Recognised("", foreign.AS_VALUES)
-    other = (
+    message = (
         "" if named else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].commands)
     )
-    return Recognised("" if other else kind, other)
+    return Recognised("" if message else kind, message)
 
 
 def _only_holds_crm(base: str, code: str) -> bool:
     """Returns whether a text is in another language, with crm commands or statements as its values."""
+    # The commands are values if no crm text remains once the `crm` after each opening quote is removed.
     quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_END_SIZE])) and _runs_crm(code)
     return (quoted or base.endswith(embedded.WITH_COMMENTS)) and not _has_statements(code)
 
@@ -260,18 +273,18 @@ def _embedded_notation(name: str, text: str) -> str:
 def _describe_foreign(text: str, named: str) -> str:
     """Returns the message for a text that is clearly not a configuration; otherwise empty. If its file name
     suggests the notation `named`, the content has to be even clearer."""
-    if other := foreign.describe_structured(text):
-        return other
-    other = "" if is_pcs_output(text) else foreign.describe_tool_output(text)
-    if other and not re.search(_SECTION, text) and not _runs_crm(text):
-        return other
+    if message := foreign.describe_structured(text):
+        return message
+    message = "" if is_pcs_output(text) else foreign.describe_tool_output(text)
+    if message and not re.search(_SECTION, text) and not _runs_crm(text):
+        return message
     if named:
         return foreign.BINARY if foreign.is_noise(text) and not _notation_by_content(text) else ""
-    other = foreign.describe_playbook(text) or foreign.describe_surrounded(text)
+    message = foreign.describe_playbook(text) or foreign.describe_surrounded(text)
     # Comments and descriptions in a configuration may quote other things.
-    bare = foreign.without_comments(text[:_END_SIZE]).lstrip() if other else ""
-    begins = other and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
-    return foreign.describe_unreadable(text) or ("" if begins else other)
+    bare = foreign.without_comments(text[:_END_SIZE]).lstrip() if message else ""
+    begins = message and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
+    return foreign.describe_unreadable(text) or ("" if begins else message)
 
 
 def is_misnamed(kind: str, head: bytes) -> bool:
@@ -287,14 +300,19 @@ def is_misnamed(kind: str, head: bytes) -> bool:
     text = _decode(_recognise_unpacked("", head, kind).restored)
     pattern = r"(?m)^[ \t]*([\w.]+)[ \t\r]*(?:[:={]|$)" if kind == CONF else r"(?m)^[ \t]*(\w+)"
     words = re.findall(pattern, foreign.without_comments(text))[:100]
-    other = bool(foreign.without_comments(text).strip()) and not _notation_by_content(text)
-    return other and not any(word in known or suggest(word, known) for word in words)
+    has_unrecognised_text = bool(
+        foreign.without_comments(text).strip()
+    ) and not _notation_by_content(text)
+    return has_unrecognised_text and not any(
+        word in known or suggest(word, known) for word in words
+    )
 
 
 def certain_kind(name: str, head: bytes) -> str:
     """Returns the kind of a file in a folder, by its beginning; empty if it is not certain."""
     if foreign.is_packed(head):
         return ""
+    # Any notation would do here: passing one skips the detection, so the text is only restored.
     text = _decode(_recognise_unpacked(name, head, CIB).restored)
     if _is_xml(text):
         return CIB if _is_cib(text) else ""
@@ -304,6 +322,7 @@ def certain_kind(name: str, head: bytes) -> str:
     if foreign.describe_structured(text) or foreign.describe_tool_output(text):
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
+        # A corosync.conf inside a script does not count, but the script's crm commands do.
         return CONF if not foreign.describe_embedded(name, text) else CRM if _runs_crm(text) else ""
     plain = (
         (kind, notation)
@@ -365,6 +384,7 @@ def _is_damaged_conf(text: str) -> bool:
         r'(?m)^[ \t]*"[^"\n]+"\s*:', text
     ):  # JSON with comments
         return False
+    # Other formats with braces end most lines with a semicolon, and have few `key: value` lines.
     if len(re.findall(r"(?m);[ \t\r]*$", foreign.without_comments(text))) > text.count(": ") + 1:
         return False  # DRBD, nginx and others
     from hadoctor.model.options import OPTIONS
@@ -420,6 +440,7 @@ def exceeded_limit(kind: str, data: bytes) -> str:
 
 
 def _count_lines(data: bytes) -> int:
+    # A CR is a line end of its own unless an LF follows it, in UTF-16 after a NUL byte.
     return data.count(b"\n") + data.count(b"\r") - data.count(b"\r\n") - data.count(b"\r\0\n")
 
 
@@ -436,7 +457,8 @@ def _corosync_counts(data: bytes) -> Iterator[Count]:
 
 def _crm_counts(data: bytes) -> Iterator[Count]:
     count = longest = start = 0
-    # A continued line, or the end of a statement. A set of characters in front makes the search fast.
+    # Matches a continued line, or the end of a statement, for which group 1 is set. The set of characters
+    # in front makes the search fast.
     for end in re.finditer(rb"[\\\r\n](?:(?<=\\)[ \t]*[\r\n]+|(?<!\\)([\r\n]*))", data):
         if end.lastindex:
             count, longest, start = count + 1, max(longest, end.start() - start), end.end()
@@ -455,7 +477,8 @@ def _pcs_counts(data: bytes) -> Iterator[Count]:
 
 
 def _cib_counts(data: bytes) -> Iterator[Count]:
-    # The XML parser collects all attributes of a tag before they can be counted.
+    # The XML parser collects all attributes of a tag before they can be counted, so they are counted here.
+    # A shorter tag cannot exceed the limit, as an attribute takes more than 4 bytes.
     long = (tag[0].count(b"=") for tag in re.finditer(rb"<[^<]{400000,}", data))
     yield "attributes in one element", max(long, default=0), 100_000
 
@@ -490,6 +513,7 @@ def read_bytes(path: str) -> bytes | Input:
 
 
 def reason(error: OSError) -> str:
+    """Returns the message of an error, in lower case and without the file name."""
     return str(error.strerror or error).lower()
 
 

@@ -35,15 +35,18 @@ instead."""
 
 
 def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
+    """Returns the facts of a text in the notation `kind`, or an Input with the reason why it cannot be
+    read."""
     reader = _READERS[kind]
     try:
-        read: ReadResult | str = reader(source, targets)
+        result: ReadResult | str = reader(source, targets)
     except TooLargeError as error:
         return Input(source.name, kind, str(error))
-    if isinstance(read, str):
-        return Input(source.name, "unknown", read)
-    file, pacemaker, remarks = read
-    typed = file.session or kind == PCS or source.data[:2] == b"#!"
+    if isinstance(result, str):
+        return Input(source.name, "unknown", result)
+    file, pacemaker, remarks = result
+    # Text that a program has printed is not edited at all. In commands for a shell, only words may change.
+    is_commands = file.session or kind == PCS or source.data[:2] == b"#!"
     return Subject(
         Input(source.name, kind),
         Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
@@ -51,7 +54,11 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
         source=file.source,
         remarks=tuple(remarks),
         targets=file.targets,
-        allows=allow_no_edit if NOTATIONS[kind].output else changes_only_words if typed else None,
+        allows=allow_no_edit
+        if NOTATIONS[kind].output
+        else changes_only_words
+        if is_commands
+        else None,
         parts=tuple(_corosync_subjects(file)),
     )
 
@@ -69,6 +76,7 @@ def _corosync_subjects(file: PacemakerFile) -> Iterator[Subject]:
 
 
 def from_crm(source: Source, targets: Targets) -> ReadResult:
+    # This `load` reads crm text. The one at the top of the file reads pcs commands.
     from hadoctor.model.crm.load import load
 
     targets = targets_for_crm(source.data, targets)
@@ -93,6 +101,8 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         loaded.configuration,
         targets.pacemaker,
         notation="crm",
+        # A session changes an existing cluster. It is complete only as input for `crm configure < FILE`
+        # that also defines the nodes.
         partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
         sure=loaded.understood,
     )
@@ -108,10 +118,12 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
 
 
 def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
-    """Returns `file` without the errors that arise only if the text is loaded into an empty cluster."""
+    """Returns `file` without the errors that arise only if the text is loaded into an empty cluster:
+    references to names that may be defined there."""
     elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.elsewhere)
     if not elsewhere:
         return file
+    # A group or clone whose members are all defined elsewhere is empty here, which is no error either.
     emptied = {
         element.span
         for element in configuration.walk()
@@ -119,11 +131,11 @@ def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
         and element.tag in ("group", "clone", "master")
         and not any(element.all("primitive", "group"))
     }
-    left = tuple(
+    remaining = tuple(
         refusal for refusal in file.refusals if not refusal.elsewhere and refusal.at not in emptied
     )
-    accepted = not any(refusal.refused for refusal in left)
-    return file._replace(refusals=left, accepted=accepted, elsewhere=elsewhere)
+    accepted = not any(refusal.refused for refusal in remaining)
+    return file._replace(refusals=remaining, accepted=accepted, elsewhere=elsewhere)
 
 
 def as_partial(subject: Subject) -> Subject:
@@ -155,6 +167,7 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
 
     loaded = load(source, requested)
     targets = targets_for_cib(loaded.cib, loaded.configuration, requested)
+    # The CIB can name its own release. If that has another schema, the CIB is validated again.
     if schema_version_of_cib(loaded.cib, targets) != schema_version_of_cib(loaded.cib, requested):
         del loaded  # Two trees of a large CIB would double the memory.
         loaded = load(source, targets)
@@ -212,8 +225,8 @@ def with_cib_names(conf: Subject, *others: Subject) -> Subject:
 def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
     path = os.path.join(folder, "cib.xml")
     data = read_bytes(path) if os.path.isfile(path) else None
-    read = subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
-    return with_cib_names(conf, read) if isinstance(read, Subject) else conf
+    cib = subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
+    return with_cib_names(conf, cib) if isinstance(cib, Subject) else conf
 
 
 # Facts from pcs commands.
@@ -267,7 +280,8 @@ def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
     if loaded.confs:
         return len(loaded.confs) == 1 and (plain or is_script(file))
-    # Without the setup, only the nodes that get attributes are known.
+    # Without the setup, only the nodes that get attributes are known. Such a list of nodes may be
+    # incomplete, and so is the configuration.
     return plain and "nodes" not in filled
 
 
@@ -290,7 +304,10 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
 
 
 def _adds_to_cluster(path: str, *, set_up: bool) -> bool:
-    """Returns whether a script defines something, but is not the configuration of another cluster."""
+    """Returns whether a script defines something, but is not the configuration of another cluster.
+
+    It is for another cluster if it sets one up. If the script being checked has no setup (`set_up` is
+    false), having its own properties and resources is enough."""
     try:
         code = without_comments(head_of(path, 65536).decode("latin-1"))
     except OSError:
@@ -314,8 +331,9 @@ def _pcs_remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
 def from_output(source: Source, targets: Targets) -> ReadResult:
     loaded = load_pcs_output(source, targets)
     targets = targets_for_cib(None, loaded.configuration, targets)
-    # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names
-    # exists, even if the text does not show it.
+    # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names exists,
+    # even if the text does not show it. The validation only finds those names, which prove that the output
+    # is partial.
     refusals = validate(loaded.configuration, schema_version_text(newest_schema(targets.pacemaker)))
     elsewhere = tuple(refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.missing)
     hidden = loaded.hidden | HiddenParts.STATEMENTS if elsewhere else loaded.hidden

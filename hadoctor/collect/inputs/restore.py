@@ -66,7 +66,10 @@ _ENCODINGS = (
     (rb"\xff\xfe|(?:[^\0]\0){4}", "utf-16-le"),
     (rb"\xfe\xff|(?:\0[^\0]){4}", "utf-16-be"),
 )
+"""How a text in each encoding begins: with a byte order mark, or with ASCII characters padded by NUL
+bytes."""
 _ESCAPES = r"\x1b\[\?2004l\r(?!\n)|\x1b(?:\[[0-9;?]*[A-Za-z]|\([A-Z0-9]|[=>]|\][^\x07\x1b\n]*\x07)"
+"""The control sequences of a terminal. The first is what bash prints after a command has been entered."""
 _PAGER = (
     r"(?m)^(?: ?-- ?More ?--(?:\(\d+%\))?|(?:lines \d+-\d+\S* ?)?\(END\)|lines \d+-\d+(?=\r?$))"
     r"(?:[ \x08\r]{0,200}(?:\x08|\r(?!\n)))?"
@@ -79,8 +82,11 @@ _SESSION = (
     r"(?m)^(?![ \t]*#).{0,200}\b(?:crm(?:\(| (?!.{0,80}\b(?:show|status)\b))"
     r"|pcs .{0,80}\b(?:create|set|setup|add|update|then|with|prefers|avoids)\b)"
 )
+"""A line with a crm or pcs command that does more than show something."""
 _SEPARATOR = "\xe2\x80[\xa8\xa9]|\xc2\x85"
+"""The Unicode line separator, paragraph separator and next line character, in UTF-8."""
 _BOX = "\xe2\x94[\x80-\xbf]"
+"""A box-drawing character, in UTF-8."""
 _PREFIXES = (
     (Alteration.QUOTED, r">(?: ?>){0,9} ?"),
     (Alteration.NUMBERS, rf" *\d* {{0,9}}{_BOX}(?:\xe2[^\r\n]*| File: [^\r\n]*| )?"),  # bat
@@ -89,6 +95,7 @@ _PREFIXES = (
     (Alteration.DIFF, r"(?:\+|@@ -[^\r\n]*)"),
     (Alteration.DIFF, r"-"),
 )
+"""What an alteration puts in front of each line."""
 
 
 def as_displayed(data: bytes) -> Restored:
@@ -123,7 +130,8 @@ def restore(data: bytes) -> Restored:
     # The commands of a session are needed, in whichever block they are.
     if not re.search(_SESSION, restored.text[:_HEAD_SIZE]):
         restored = restored.then(Alteration.FENCE, _unfenced(restored.text))
-        # A command tells where its output begins, and what that is.
+        # The prompts stay if the text is the output of `crm configure show` or pcs: their readers use the
+        # command to tell where its output begins, and what that is.
         shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD_SIZE])
         if not shown and not is_pcs_output(restored.text):
             restored = restored.then(Alteration.PROMPT, substitute(_PROMPT, "", restored.text))
@@ -138,7 +146,8 @@ def restore(data: bytes) -> Restored:
 
 
 def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
-    """Returns the same as `re.sub`, which would keep millions of pieces in memory at once."""
+    """Returns the same as `re.sub`, but needs less memory: `re.sub` would keep millions of pieces at
+    once."""
     result, at = bytearray(), 0
     for match in re.finditer(pattern, text):
         piece = text[at : match.start()] + (new if isinstance(new, str) else new(match))
@@ -166,6 +175,7 @@ def _has_separators(text: str) -> bool:
 
 
 def _on_every_line(pattern: str, text: str) -> bool:
+    """Returns whether a text has several lines, and each line that is not blank begins with `pattern`."""
     return "\n" in text.strip() and not re.search(rf"(?m)^(?!{pattern}|[ \t\r]*$)", text)
 
 
@@ -178,6 +188,7 @@ def _without_reply(text: str) -> str:
     """Returns only the quoted lines if the text is a mail: they follow a line like "… wrote:", or are most
     of the text."""
     head = text[:_HEAD_SIZE]
+    # Seven `>` are the marker of a merge conflict.
     quoted, others = (
         len(re.findall(pattern, head)) for pattern in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]")
     )
@@ -197,9 +208,11 @@ def _without_hosts(restored: Restored) -> Restored:
     if not _on_every_line(prefix, restored.text):
         return restored
     hosts = re.findall(f"(?m)^{prefix}", restored.text[:_HEAD_SIZE])
-    # Lines of the form 'key: value' begin with different words.
+    # Lines of the form 'key: value' look the same, but begin with different words. So each host must have
+    # three lines on average. A number is a line number of grep.
     if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
         return restored
+    # The lines of the other hosts become empty.
     text = substitute(
         f"(?m)^{prefix}([^\r\n]*)", lambda line: line[2] * (line[1] == hosts[0]), restored.text
     )
@@ -233,6 +246,8 @@ def _from_html(text: str) -> str:
 
 
 def _restore_xml(restored: Restored) -> Restored:
+    """Removes other text around a CIB, no-break spaces in its markup, and an XML declaration that no longer
+    fits."""
     text = restored.text
     root = re.search(rf"(?m)^(?:{BOM})?[ \t]*<(cib|configuration)[\s>\xc2]", text)
     if root is None:
@@ -250,7 +265,8 @@ def _restore_xml(restored: Restored) -> Restored:
         )
     if restored.alterations in ((), (Alteration.INDENTATION,)):
         return restored
-    # A declaration must be on the first line, and name the right encoding.
+    # A declaration must be on the first line and name the right encoding. The restoring may have broken
+    # either, so such a declaration is removed.
     misplaced = r"\A(\s+)<\?xml[^>\n]*>|\A<\?xml[^>\n]*(?i:utf-?(?:16|32))[^>\n]*>"
     return restored._replace(text=re.sub(misplaced, r"\1", restored.text))
 
@@ -265,6 +281,7 @@ def _spaces(match: re.Match[str]) -> str:
 
 SOFT_HYPHEN = "\xc2\xad"
 _CHARACTER = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
+"""A character outside ASCII that may be a look-alike, in UTF-8."""
 _SPACE = r"(?:\xc2\xa0|\xe2\x80[\x80-\x8a\xaf]|\xe3\x80\x80)"
 _DASH = r"\xe2\x80[\x90-\x95]|\xe2\x88\x92"
 _LIGATURE = r"\xef\xac[\x80-\x86]"
@@ -279,6 +296,7 @@ class LookAlikeReplacer:
     def __init__(self, soft_hyphen: str = "-") -> None:
         self._soft_hyphen = soft_hyphen
         self._names: dict[str, None] = {}
+        """The names of the replaced characters, as an ordered set."""
 
     @property
     def cause(self) -> str:
@@ -303,6 +321,7 @@ class LookAlikeReplacer:
         place."""
         if re.search(rf"(?m)^[ \t]*{_SPACE}", text):
             blanks = rf"(?:[ \t]|{_SPACE})"
+            # The groups: the indentation, a comment, a key, and the blanks after the key.
             layout = rf"(?m)^({blanks}*)(?:(#.*)|([\w.]+:?)({blanks}+))?"
             text = re.sub(
                 layout,
@@ -323,20 +342,23 @@ class LookAlikeReplacer:
 
     def _replace_outside_values(self, comment: str, after_value: str, text: str) -> str:
         """Returns the text with ASCII quotes around values, and ASCII characters between the values. Text
-        that matches `comment` stays as it is."""
+        that matches `comment` stays as it is. `after_value` matches what can follow a closing quote."""
         forms = [comment, rf"\"[^\"\n]*\"(?={after_value})"]
         forms += (
-            rf"({plain}|{odd})((?:(?!{plain}|{odd}).)*)({plain}|{odd})(?={after_value})"
-            for plain, odd in (('"', _DOUBLE_QUOTE), ("'", _SINGLE_QUOTE))
+            rf"({ascii_quote}|{typographic})((?:(?!{ascii_quote}|{typographic}).)*)({ascii_quote}|{typographic})(?={after_value})"
+            for ascii_quote, typographic in (('"', _DOUBLE_QUOTE), ("'", _SINGLE_QUOTE))
         )
         forms += r"\"[^\"\n]*\"|'[^'\n]*'", _CHARACTER
-        # If no hyphen is left at all, those in values were replaced too.
-        hyphens = re.search(r"\w-\w", text) is None and re.search(rf"(?:{_DASH})\w+=", text)
+        # If no word has a plain hyphen and a name has a dash, the word processor has replaced all hyphens.
+        # Those in values are then restored too.
+        all_hyphens_lost = re.search(r"\w-\w", text) is None and re.search(
+            rf"(?:{_DASH})\w+=", text
+        )
 
         def inside(value: str) -> str:
             return (
                 re.sub(rf"(?<=\w)(?:{_DASH})", lambda dash: self._replace_character(dash[0]), value)
-                if hyphens
+                if all_hyphens_lost
                 else value
             )
 
@@ -345,6 +367,8 @@ class LookAlikeReplacer:
                 return (
                     inside(match[0]) if match[0][0] in "\"'" else self._replace_character(match[0])
                 )
+            # Each of the two forms with typographic quotes has three groups. Take those of the form that
+            # matched.
             first, value, last = match.groups()[match.lastindex - 3 : match.lastindex]
             return self._replace_character(first) + inside(value) + self._replace_character(last)
 
@@ -367,7 +391,7 @@ def plain_pieces(command: Piece) -> Iterator[Piece]:
     for match in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
         if match[1] in _replacements():
             start, end = match.span()
-            # Word processors make one dash of the two hyphens of a long option.
+            # Word processors make one dash of the two hyphens of a long option. `-inf` is a score.
             long = re.match(rf"\s(?:{_DASH})(?!inf)[a-z]{{2}}", text[start - 1 : end + 3])
             yield Piece(text[position:start], command.start + position, command.start + start)
             yield Piece(
@@ -392,6 +416,7 @@ def _replacements() -> dict[str, tuple[str, str]]:
     return {
         character.encode().decode("latin-1"): meant
         for character, meant in look_alikes().items()
+        # Surrogates cannot be encoded.
         if not character.isascii() and not "\ud800" <= character <= "\udfff"
     }
 
@@ -402,6 +427,7 @@ _CHANGING_COMMAND = (
     r"(?m)^(?![ \t]*(?:Description|Warning|ACLs)).{0,200}\b(?:crm conf\w* (?!show)"
     r"|pcs .{0,80} (?:create|set|setup|add|update|then|with|prefers|avoids) )"
 )
+"""A line with a crm or pcs command that changes the configuration."""
 _WHOLE_OUTPUT_SIGN = ("Pacemaker Nodes:", r"Cluster Name:.*\n\s{0,999}Corosync Nodes:")
 """The sign of a complete output: a substring that is fast to search for, and a pattern for the beginning of
 a line."""
@@ -423,6 +449,7 @@ _PARTIAL_OUTPUT_SIGNS = (
     ),
     ("pcs tag", r".{0,99}\bpcs tag(?: config| list)?\r?\n[ \t]*[\w.-]+\r?\n[ \t]+\w"),
 )
+"""The signs of the parts of the output, in the same form as `_WHOLE_OUTPUT_SIGN`."""
 
 
 def is_pcs_output(text: str) -> bool:

@@ -28,6 +28,7 @@ from hadoctor.util.secrets import Masks
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
+# The names of the texts in a snapshot. They are the names that these files have next to a corosync.conf.
 CONF = "corosync.conf"
 HOSTS = "hosts"
 ADDRESSES = "ip-addr.json"
@@ -35,7 +36,6 @@ SNAPSHOT_DEFAULTS = "default/corosync"
 SBD = "sbd"
 SERVICES = "service.d/"
 CIB = "cib.xml"
-"""The names of the texts: those of the files next to a corosync.conf."""
 
 
 class Text(NamedTuple):
@@ -88,6 +88,7 @@ def _absent_files(node: NodeSnapshot) -> Iterator[type]:
 def _subjects(
     node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
 ) -> Iterator[Subject | Input]:
+    # The node's own subject comes last, so that it also gets the facts of both configurations.
     known: dict[type, Any] = {**node.facts, Taken: Taken(node.taken), NodeSnapshot: node}
     known.update(_companion_facts(node, targets, prefix))
     conf = _configuration(node, CONF, targets, prefix, readers)
@@ -97,6 +98,7 @@ def _subjects(
         known.setdefault(CorosyncFile, conf.facts.get(CorosyncFile))
     elif conf is not None:
         yield conf
+    # If a configuration is missing, the node's rules are told why.
     elif isinstance(why := node.texts.get(CONF), Unknown):
         known.update({Corosync: why, CorosyncFile: why})
     cib = _configuration(node, CIB, targets, prefix, readers)
@@ -142,8 +144,8 @@ def pacemaker_of(cib: Text, targets: Targets) -> Pacemaker | None:
     """Returns the Pacemaker configuration in a CIB; None if it cannot be read."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-    read = _read_cib(cib.origin, cib.data, targets)
-    pacemaker = read.facts.get(Pacemaker) if isinstance(read, Subject) else None
+    cib_subject = _read_cib(cib.origin, cib.data, targets)
+    pacemaker = cib_subject.facts.get(Pacemaker) if isinstance(cib_subject, Subject) else None
     return pacemaker if isinstance(pacemaker, Pacemaker) else None
 
 
@@ -188,6 +190,7 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
     if isinstance(key, Unknown):
         known[AuthkeyFile] = key
     elif isinstance(key, Authkey):
+        # A probe only tells whether /etc is a Git working tree, not whether the key is ignored there.
         in_git = None if key.beside_git else False
         known[AuthkeyFile] = AuthkeyFile(
             Source(prefix + key.file.path, b""), key.file.size, in_git=in_git
@@ -241,6 +244,7 @@ def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
+    # `Masks.messages` also hides simple passwords, which in a name or a path would mean something else.
     message = " " in fact or field in ("line", "text", "cause")
     masked = masks.messages(data) if message else masks.text(data)
     return fact if masked == data else shown(masked)
@@ -286,9 +290,11 @@ def _load_fact(kind: type, data: Any) -> Any:
 
 @lru_cache(maxsize=128)
 def _load_shared(kind: type, packed: bytes) -> Any:
-    """Loads a fact with a cache, so that nodes share equal facts, and with them the results of the rules.
+    """Loads a fact with a cache, so that nodes with equal facts share one object, and with it the results
+    of the rules.
 
-    `packed` is in version 2 of marshal, which is fast and gives equal bytes for equal data."""
+    `packed` is the JSON data as a key for the cache. It is in version 2 of marshal, which is fast and gives
+    equal bytes for equal data."""
     return serialize.load(kind, marshal.loads(packed))
 
 
@@ -321,10 +327,12 @@ def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targ
     """Returns the releases installed on the node, except where the user has chosen one in `requested`."""
     from hadoctor.facts.node.identity import Identity
 
-    # What is installed on the machine that reads saved facts says nothing about the node.
+    # What is installed on the machine that reads saved facts says nothing about the node. So only the
+    # releases that the user has chosen are kept.
     chosen = Targets(
         **{name: target for name, target in requested._asdict().items() if not target.assumed}
     )
+    # A chosen distribution is a planned upgrade, and does not describe the node as it is now.
     chosen = chosen.until_upgrade(DEFAULTS)
     identity = node.facts.get(Identity, Unknown("not asked"))
     if isinstance(identity, Unknown):

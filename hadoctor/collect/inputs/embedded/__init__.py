@@ -28,9 +28,11 @@ YAML = (".yml", ".yaml", ".sls")
 WITH_COMMENTS = (*YAML, *".ini .toml .tf .env Dockerfile Makefile Vagrantfile".split())
 """In files with these names, `#` begins a comment, not a prompt."""
 _TASK = rb"[\s{.](?:command|shell|raw|cmd\.run):\s"
+"""The key of an Ansible task or a Salt state that runs a command."""
 _OR_ROLE_VARIABLE = (
     rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
 )
+"""A further alternative for `_TASK`: a variable of the Ansible role `ha_cluster`."""
 
 
 class EmbeddedPart(NamedTuple):
@@ -42,8 +44,9 @@ class EmbeddedPart(NamedTuple):
     remarks: tuple[Remark, ...] = ()
     """The `hadoctor:` comments in the text around it."""
     keeps: Callable[[str, Finding], bool] | None = None
+    """Returns whether a finding is valid for this part, given its rule code. See `Subject.keeps`."""
     example: str = ""
-    """`keeps` and `example` become the fields of the same names in `Subject`."""
+    """Identifies the example in a document that this part belongs to. See `Subject.example`."""
 
 
 class Container(NamedTuple):
@@ -104,6 +107,8 @@ def is_script(source: Source) -> bool:
 
 
 def _has_commands(source: Source) -> object:
+    """Returns a true value if a text may run pcs or crm, or write a corosync.conf, and is neither XML nor a
+    program in another language."""
     data = source.data
     named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
     writes_conf = b"totem" in data and (b"<<" in data or is_script(source))
@@ -117,10 +122,12 @@ def _has_commands(source: Source) -> object:
         return True
     if not is_script(source) and is_pcs_output(source.text):
         return False
+    # The program is followed by a blank (0xc2 begins a no-break space) or a quote, or is in a variable.
     command = rb"""(?:pcs|crm)[ \t"'\\)}\xc2]|[=/](?:pcs|crm)\s|\$\{?(?:PCS|CRM)"""
     if not re.search(command, data):
         return False
-    # A plain configuration may mention commands in its comments.
+    # A plain configuration may mention commands in its comments. So commands that are only in comments
+    # count only if the text does not begin like a configuration: their `#` may be a root prompt.
     code = re.sub(rb"(?m)^[ \t]*#.*", b"", data)
     return re.search(command, code) or not re.match(rb"\s*(?:totem|node|primitive) ", code)
 

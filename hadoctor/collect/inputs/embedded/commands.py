@@ -14,20 +14,25 @@ from hadoctor.source import Source, Span
 
 _CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
 _OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
+"""A prompt of the crm shell, or a call of crm_resource or crm_attribute. These are searched for in a text
+that `container` does not recognise."""
 
 
 class Commands(NamedTuple):
+    """The commands of a file, in the order in which they run."""
+
     source: Source
     """The text that the pieces of the steps refer to."""
     steps: tuple[Call | OtherLine, ...]
     unread: tuple[Span, ...] = ()
-    """Tasks of a playbook that do something without a command, or a text that is too long to follow."""
+    """The places of the tasks of a playbook that do something without a command, and of a text that is too
+    long to follow."""
 
 
 def commands(source: Source, *, any_script: bool = False) -> Commands | None:
     """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
     the commands of a shell script are returned in any case."""
-    anyway = any_script and is_script(source)
+    is_wanted_script = any_script and is_script(source)
     kind, blocks = container(source), None
     unread: list[Span] = []
     if kind == "document":
@@ -35,7 +40,10 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
     elif kind == "playbook":
         steps, unread = playbook.commands(source)
         source, blocks = join_steps(source, steps)
-    if blocks == [] or not (kind or anyway or re.search(_OTHER_CLUSTER_COMMAND, source.data)):
+    # `blocks` is empty for a document or playbook without commands, and None for any other text.
+    if blocks == [] or not (
+        kind or is_wanted_script or re.search(_OTHER_CLUSTER_COMMAND, source.data)
+    ):
         return None
     flow = script.follow_script(source, blocks or ())
     all_steps = flow.finish()
@@ -51,5 +59,5 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
 
     kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
     names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
-    wanted = anyway or names & _CLUSTER_PROGRAMS
+    wanted = is_wanted_script or names & _CLUSTER_PROGRAMS
     return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None

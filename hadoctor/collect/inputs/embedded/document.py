@@ -31,17 +31,25 @@ _PROMPT = re.compile(
     r"|(?:[\w.~/-]{1,40} {0,8})?[$#](?:[ \t]+|(?=pcs |crm ))|[%>] (?=pcs |crm |sudo ))"
 )
 _SHOW_COMMAND = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
+"""A command whose output may be a configuration."""
 _FILTER_COMMAND = re.compile(r"\||\b(?:head|tail|grep)\b")
+"""A command whose output is only a part of a configuration."""
 _OMISSION = re.compile(
     r"(?i)[\s#(\[<!-]*(?:\.{3}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z"
 )
+"""A line that stands for omitted lines, such as `...` or `[snip]`."""
 _QUOTED = r""""[^"]*"|'[^']*'|\{\{[^{}]*\}\}|\s# .*"""
+"""Quoted strings, template tags and comments. They are replaced by `x` before a line is searched for signs
+of prose or of a synopsis, as they may contain anything."""
 _SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+[}>)]")
+"""The signs of a syntax description: `[optional]`, an ellipsis, or `{this|that}`."""
 _PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")
 _KNOWN_COMMAND = re.compile(
     rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export "
 )
 _NOT_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
+"""A line without a shell prompt that is still input: a prompt of the crm shell, or a `hadoctor:`
+comment."""
 _STATEMENT = re.compile(
     r"(?:node|primitive|group|clone|ms|(?:co)?location|order|property|\w+_\w+) "
 )
@@ -56,9 +64,11 @@ _SAMPLE_VALUE = re.compile(
 )
 """A value that readers are meant to replace: `10.0.x.x`, `your_ip`, `VIRTUAL_IP`."""
 _OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
+"""Code blocks that are marked with one of these languages are skipped."""
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
+    """Returns the configurations in the code blocks, or else those of the commands in the running text."""
     return _parts_in_blocks(source, _code_blocks(source)) or _parts_in_blocks(
         source, list(_unmarked_commands(source))
     )
@@ -88,6 +98,7 @@ def _join_blocks(
     for block in blocks:
         if block.language not in _OTHER_LANGUAGES:
             pieces += *block.pieces, added_piece("\n\n", block.pieces[-1].end)
+            # The 2 is for the two line ends that were just added.
             length = sum(len(piece.text) for piece in block.pieces) + 2
             ranges.append((size, size := size + length))
     code = DerivedSource(source, pieces)
@@ -95,6 +106,7 @@ def _join_blocks(
     examples = []
     for start, end in ranges:
         lines, shown = _read_block(code, start, end)
+        # True marks the step as optional: the reader of a guide may skip any block.
         steps.append(([copied_piece(code, *line) for line in lines], True))
         examples += shown
     return code, steps, examples
@@ -103,11 +115,15 @@ def _join_blocks(
 def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPart]:
     code, steps, examples = _join_blocks(source, blocks)
     places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
-    fits = contradiction_filter(source, places)
+    block_filter = contradiction_filter(source, places)
 
-    def keeps(code: str, finding: Finding) -> bool:
+    def keeps(rule_code: str, finding: Finding) -> bool:
         made_up = _SAMPLE_VALUE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
-        return code not in TRANSIENT_STATE_RULES and not made_up and fits(code, finding)
+        return (
+            rule_code not in TRANSIENT_STATE_RULES
+            and not made_up
+            and block_filter(rule_code, finding)
+        )
 
     extracted = [
         part._replace(keeps=keeps, example=source.name) for part in parts_of_steps(code, steps)
@@ -116,6 +132,7 @@ def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPa
         extracted.append(
             example._replace(keeps=example.keeps or keeps, example=f"{source.name} {number}")
         )
+    # The remarks are for the whole file, so only the first part carries them.
     remarks = tuple(_remarks(source, places))
     return [part._replace(remarks=remarks) for part in extracted[:1]] + extracted[1:]
 
@@ -136,15 +153,19 @@ def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Em
             else ([line for line in lines if not _is_synopsis(text(line))], [])
         )
     starts = [number for number, prompt in enumerate(prompts) if prompt]
-    commands, examples = [line for line in lines[: starts[0]] if _NOT_OUTPUT.match(text(line))], []
+    command_lines, examples = (
+        [line for line in lines[: starts[0]] if _NOT_OUTPUT.match(text(line))],
+        [],
+    )
     for number, following in pairwise((*starts, len(lines))):
         command = lines[number][0] + prompts[number], lines[number][1]
         typed, output = text(command), lines[number + 1 : following]
-        commands += [] if _is_synopsis(typed) else [command]
-        commands += (line for line in output if "<<" in typed or _NOT_OUTPUT.match(text(line)))
+        command_lines += [] if _is_synopsis(typed) else [command]
+        # The lines after a command are its output, unless they are its here-document.
+        command_lines += (line for line in output if "<<" in typed or _NOT_OUTPUT.match(text(line)))
         if "<<" not in typed and _SHOW_COMMAND.search(typed):
             examples.append(_example(code, output, cut=bool(_FILTER_COMMAND.search(typed))))
-    return commands, [example for example in examples if example]
+    return command_lines, [example for example in examples if example]
 
 
 def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
@@ -154,13 +175,15 @@ def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
 
 def _prompt_lengths(lines: Sequence[str]) -> list[int]:
     """Returns the length of the prompt of each line; 0 if it has none."""
-    # A `#` alone begins a comment, unless it is in front of all the commands.
+    # A `#` alone may be a root prompt. It begins a comment if the block is a script, or has commands
+    # without `#`.
     comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
 
     def length(line: str) -> int:
         prompt = _PROMPT.match(line)
         if prompt is None or (comments and prompt[0].strip() == "#"):
             return 0
+        # `#` or `word$` may also begin a comment or prose, so it is a prompt only before a known command.
         ambiguous = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", prompt[0]) and prompt[0].strip() != "$"
         return prompt.end() if not ambiguous or _KNOWN_COMMAND.match(line, prompt.end()) else 0
 
@@ -172,8 +195,9 @@ def _is_synopsis(line: str) -> bool:
     if not re.match(rf"\s*(?:{_TOOL}|crm\()", line):
         return False
     line = re.sub(_QUOTED, "x", line)
-    general = re.search(r"\s<[^<>=]+>(?!\S)", line) and not re.search(r"\w=[^\s<]", line)
-    return bool(general or _SYNOPSIS.search(line))
+    # `<id>` shows the syntax, unless the command also has real values such as `ip=10.0.0.1`.
+    has_metavariable = re.search(r"\s<[^<>=]+>(?!\S)", line) and not re.search(r"\w=[^\s<]", line)
+    return bool(has_metavariable or _SYNOPSIS.search(line))
 
 
 def _join_lines(code: Source, lines: Sequence[Line]) -> Source:
@@ -196,6 +220,7 @@ def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart 
             if not cut and _CIB_START.match(bare) and _is_balanced_xml(bare)
             else None
         )
+    # The text begins with a section, possibly after one `key: value` line: a corosync.conf, or a part.
     if re.match(r"(?:\w+:.*\n\s*)?\w+\s*\{", bare):
         sections = set(re.findall(r"(?m)^[ \t]*(totem|nodelist|quorum)\s*\{", bare))
         if sections == {"totem", "nodelist", "quorum"} and not cut:
@@ -207,6 +232,7 @@ def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart 
     if _STATEMENT.match(bare):
         defines = re.search(r"(?m)^primitive .* (?:params|op|meta) ", bare)
         return EmbeddedPart(source, CRM) if defines or NOTATIONS[CRM].detect(text) else None
+    # What remains are the notations that a program prints, such as the output of `pcs config`.
     printed = (kind for kind in NOTATIONS if kind not in (CONF, CIB, CRM, PCS))
     return next(
         (EmbeddedPart(source, kind) for kind in printed if NOTATIONS[kind].detect(text)), None
@@ -229,6 +255,8 @@ def _unmarked_commands(source: Source) -> Iterator[Block]:
         if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
             yield Block([copied_piece(source, start, end)])
         else:
+            # A command may follow an empty line (whose empty ending is `in` any string), the end of a
+            # sentence, or a heading.
             may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
 
@@ -236,30 +264,37 @@ def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Rema
     """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""
     for text, at in comments(source):
         number = bisect_left(blocks, (at.start, 0))
+        # The comment is outside the blocks if the block before it has already ended.
         if number == 0 or blocks[number - 1][1] <= at.start:
-            lines = source.span(*blocks[number]) if number < len(blocks) else at
-            yield Remark(text, at, lines.line, lines.last.line)
+            scope = source.span(*blocks[number]) if number < len(blocks) else at
+            yield Remark(text, at, scope.line, scope.last.line)
 
 
 # Finds the code blocks in Markdown, AsciiDoc and reStructuredText.
 
 _FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")
 _LIST_ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
+"""The marker of a list item, or the beginning of an indented box or tab of MkDocs (`!!!`, `???`, `===`)."""
 _BLOCK_QUOTE = re.compile(r"(?: {0,3}> ?)*")
 _INLINE_CODE = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
 _HTML = re.compile(r"</?(?:pre|code|span|b|i|em|strong|a|br)\b[^<>]*>|&#?\w{2,8};")
 _DIRECTIVE = re.compile(r"[ \t]*\.\. +(?:code-block|code|sourcecode|parsed-literal):: *(\S*)")
 _CALLOUT = re.compile(r"(?<![ \t])[ \t]+(?:# ?)?<(?:\d+|\.)>(?= *(?:<\d+> *)*\s*\Z)")
+"""A numbered mark of AsciiDoc at the end of a code line, such as `<1>`."""
 _REMARK = re.compile(r"[ \t>]*(?:<!--|//|\.\.)[ \t]*(hadoctor:[^\n]*)")
 
 
 class Block(NamedTuple):
+    """A code block of a document."""
+
     pieces: Sequence[Piece]
     """Its text, without the markup and the indentation."""
     language: str = ""
+    """The language that the markup names for it, if any."""
 
 
 def lines(source: Source) -> list[Piece]:
+    """Returns the lines of a text as pieces, without the byte order mark of UTF-8."""
     start = 3 if source.data.startswith(b"\xef\xbb\xbf") else 0
     matches = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
     return [copied_piece(source, *line.span()) for line in matches]
@@ -279,6 +314,9 @@ def comments(source: Source) -> Iterator[tuple[str, Span]]:
 
 
 def markdown_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+    """Yields the code blocks of Markdown: fenced, indented, in `<pre>`, or inline code that fills a
+    line."""
+    # `margins` has the indentation of the text of each open list item. Code is indented by 4 more.
     number, margins, in_paragraph = 0, [0], False
     while number < len(text):
         line = _without_block_quote(text[number]).text
@@ -306,6 +344,7 @@ def markdown_blocks(text: Sequence[Piece]) -> Iterator[Block]:
             first = drop_prefix(_without_block_quote(text[number]), pre.end() - len("<pre>"))
             yield Block(list(_without_html([first, *text[number + 1 : end]])))
         elif (span := _INLINE_CODE.match(line)) and len(span[2].split()) > 3:
+            # Shorter inline code, of up to three words, is not taken for a command.
             start = _without_block_quote(text[number]).start
             yield Block([Piece(span[2], start + span.start(2), start + span.end(2))])
         else:
@@ -316,11 +355,13 @@ def markdown_blocks(text: Sequence[Piece]) -> Iterator[Block]:
 
 
 def asciidoc_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+    """Yields the code blocks of AsciiDoc: fenced, between `----` or `....`, or literal paragraphs."""
     number, before = 0, ""
     while number < len(text):
         line, end = text[number].text.rstrip(), number + 1
         style = re.match(r"\[(?:source|listing|literal)\b[, ]*([\w-]*)", before)
         language = style[1] if style else ""
+        # Dashes of about the length of the line before them underline a heading.
         underlines = before[:1].isalnum() and abs(len(before) - len(line)) <= 2
         if fence := _FENCE.match(line) if line.startswith("`") else None:
             block, end = _fenced_block(text, number, fence)
@@ -328,6 +369,7 @@ def asciidoc_blocks(text: Sequence[Piece]) -> Iterator[Block]:
         elif re.fullmatch(r"-{4,}|\.{4,}|/{4,}", line) and not underlines:
             while end < len(text) and text[end].text.rstrip() != line:
                 end += 1
+            # Slashes enclose a comment.
             if line[0] != "/":
                 yield Block(list(_without_callouts(text[number + 1 : end])), language)
             end += 1
@@ -339,10 +381,14 @@ def asciidoc_blocks(text: Sequence[Piece]) -> Iterator[Block]:
 
 
 def _is_literal(line: str, before: str) -> bool:
+    """Returns whether a line begins a literal paragraph of AsciiDoc: it is indented, and the line `before`
+    it is empty or continues a list item (`+`)."""
     return line[0] in " \t" and before in ("", "+") and not _LIST_ITEM.match(line)
 
 
 def rst_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+    """Yields the code blocks of reStructuredText: the indented text after a code directive or after
+    `::`."""
     number = 0
     while number < len(text):
         line, end = text[number].text.rstrip(), number + 1
@@ -353,6 +399,7 @@ def rst_blocks(text: Sequence[Piece]) -> Iterator[Block]:
             margin = (item.end() if item else _indent(line)) + 1
             while end < len(text) and _is_indented(text[end].text, margin):
                 end += 1
+            # Lines such as `:linenos:` are options of the directive.
             body = [
                 piece
                 for piece in text[number + 1 : end]

@@ -30,7 +30,10 @@ _MAX_VALUE_LENGTH = 4096
 _DECLARING_BUILTINS = ("export", "local", "declare", "readonly", "typeset")
 _ASSIGNING_BUILTINS = ("read", "unset", "getopts", "mapfile", "readarray", "let", "printf")
 _ASSIGNED = re.compile(r"\b(\w+)(?:[-+]?=|\+\+)")
+"""A variable that a text may assign."""
 _INTERPRETED_PROGRAMS = ("pcs", "crm", "cat", "tee")
+"""The programs whose calls `script.py` interprets. A function with such a name is taken for the program,
+and is not followed."""
 
 
 class ShellInput(NamedTuple):
@@ -40,6 +43,7 @@ class ShellInput(NamedTuple):
     content: Argument
     literal: bool
     line: Piece
+    """The command that provides the input."""
 
 
 class Call(NamedTuple):
@@ -50,9 +54,11 @@ class Call(NamedTuple):
     """The text of the command, from its prompt to its end."""
     comment: Piece | None
     input: ShellInput | None
+    """Its standard input, if known."""
     outputs: Sequence[tuple[str, bool]]
     """The files that it writes, and whether it appends to them."""
     branches: tuple[Branch, ...]
+    """The branches of `if` and `case` that it is in, outermost first."""
     certain: bool
     """Whether it always runs, and is expected to succeed."""
 
@@ -61,26 +67,39 @@ class OtherLine(NamedTuple):
     """A comment, or a line that is not for the shell."""
 
     kind: str
+    """`comment`, or the name of the group of `ShellFlow.verbatim` that has matched the line."""
     piece: Piece
 
 
 class ShellFlow:
-    """Walks through parsed shell text, tracks its variables and functions, and records the calls."""
+    """Walks through parsed shell text, tracks its variables and functions, and records the calls.
+
+    `verbatim` matches the lines that are not for the shell, such as those after a prompt of the crm
+    shell."""
 
     def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
         self.source, self.verbatim = source, verbatim
         self.recorded: list[Call | OtherLine] = []
         self.variables: dict[str, VariableValue | None] = {}
+        """The current value of each variable; None if it is unknown."""
         self.scope = ShellScope(ShellText(source), self.variables)
         self.undo_log: list[tuple[str, VariableValue | None]] = []
         """The earlier values of the variables that were assigned."""
         self.locals: list[tuple[str, VariableValue | None]] = []
+        """The variables that the current function has declared `local`, with the values to restore on
+        return."""
         self.functions: dict[str, tuple[Compound, ShellText]] = {}
         self.called: set[str] = set()
+        """The functions that have been followed at least once."""
         self.active: set[str] = set()
+        """The functions that are being followed now. A recursive call is skipped."""
         self.branches: tuple[Branch, ...] = ()
+        """The branches that the current command is in."""
+        # `choices` numbers each `if` and `case`. `uncertainty` counts the enclosing constructs that make a
+        # call uncertain, and `depth` the nested calls of `follow`.
         self.choices = self.uncertainty = self.depth = 0
         self.budget = 100_000 + 3 * len(source.data)
+        """How many more characters may be expanded or followed again."""
 
     def finish(self) -> list[Call | OtherLine]:
         """Returns the recorded calls and other lines, after following the functions that were never called:
@@ -94,18 +113,20 @@ class ShellFlow:
     def follow(self, steps: Sequence[ShellStep], piped: ShellInput | None = None) -> None:
         """Records the calls in `steps`. `piped` is the standard input of the first command."""
         self.depth += 1
-        for at, (node, after) in enumerate(steps if self.depth < _MAX_DEPTH else ()):
+        for at, (node, operator) in enumerate(steps if self.depth < _MAX_DEPTH else ()):
             if isinstance(node, RawLine):
                 self.recorded.append(
                     OtherLine(node.kind, self.scope.text.piece(node.start, node.end))
                 )
                 continue
+            # `after` is the operator that a step comes after. In `a || b`, the author expects that `a` may
+            # fail.
             may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
-            with self._conditionally(runs=after not in ("&&", "||"), succeeds=not may_fail):
+            with self._conditionally(runs=operator not in ("&&", "||"), succeeds=not may_fail):
                 if isinstance(node, Compound):
                     self._compound(node)
                 else:
-                    piped = self._command(node, piped if after == "|" or not at else None)
+                    piped = self._command(node, piped if operator == "|" or not at else None)
         self.depth -= 1
 
     @contextmanager
@@ -124,6 +145,8 @@ class ShellFlow:
         self.variables[name] = value
 
     def _undo(self, mark: int) -> list[str]:
+        """Reverts the assignments since `undo_log` had the length `mark`, and returns the names of their
+        variables."""
         undone = self.undo_log[mark:]
         del self.undo_log[mark:]
         self.variables.update(reversed(undone))
@@ -147,9 +170,11 @@ class ShellFlow:
             self._loop(node)
 
     def _choice(self, node: Compound) -> None:
+        """Follows each branch of an `if` or `case`. What any branch assigns is unknown afterwards."""
         self.choices += 1
         outer, choice, changed = self.branches, self.choices, []
         self.uncertainty += 1
+        # The bodies come in pairs: a condition, and its commands.
         for number in range(0, len(node.bodies), 2):
             mark = len(self.undo_log)
             self.follow(node.bodies[number])
@@ -161,6 +186,8 @@ class ShellFlow:
         self._forget(changed)
 
     def _loop(self, node: Compound) -> None:
+        """Follows a loop once for each item if its items are known. Otherwise follows it once, as
+        uncertain, with the variables that it assigns unknown."""
         items = self._arguments(node.words)
         literal = all(item.known and not re.search(r"[*?\[]", item.text) for item in items)
         if literal and 0 < len(items) <= MAX_ITEMS and self.budget > 0:
@@ -188,8 +215,9 @@ class ShellFlow:
         return arguments
 
     def _whole(self, word: Word) -> Argument:
-        # In slices, so that a word with thousands of variables cannot exceed the budget by much.
         """Expands a word without splitting it."""
+        # The word is expanded in slices of 50 parts, so that thousands of variables in it cannot exceed the
+        # budget by much.
         argument = Argument([], [])
         for at in range(0, len(word), 50):
             part = self._current_scope().whole(word[at : at + 50])
@@ -202,6 +230,7 @@ class ShellFlow:
     def _command(self, node: SimpleCommand, stdin: ShellInput | None) -> ShellInput | None:
         """Records a simple command. Returns what it passes on to a pipe, if that is known."""
         text = self.scope.text
+        # First follow the commands in `$(…)`. They run in a subshell, so their assignments are undone.
         for steps in (bit.steps for word in node.words for bit in word if bit.steps):
             mark = len(self.undo_log)
             with self._conditionally(runs=True):
@@ -225,6 +254,7 @@ class ShellFlow:
         elif callee.name in _ASSIGNING_BUILTINS:
             self._forget([argument.text.partition("=")[0] for argument in callee.arguments])
         elif callee.name == "shift":
+            # Only a certain `shift` by one is followed. After any other, the parameters are unknown.
             parameters = None if callee.arguments or self.uncertainty else self.scope.parameters
             self.scope = self.scope._replace(parameters=parameters and parameters[1:])
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
@@ -253,12 +283,14 @@ class ShellFlow:
             if name:
                 expanded = self._whole(word)
                 value = VariableValue(expanded.text[len(name[0]) :], expanded.known)
+                # Group 2 is the `+` of `a+=b` or the index of an array. Such values are not tracked.
                 self._assign(key, None if name[2] or len(value.text) > _MAX_VALUE_LENGTH else value)
             elif command == "local":
                 self._assign(key, None)
         return True
 
     def _call(self, name: str, parameters: Sequence[Argument] | None) -> None:
+        """Follows the body of a function. `parameters` is None if its arguments are unknown."""
         node, text = self.functions[name]
         if name in self.active or (self.budget <= 0 and name in self.called):
             return
@@ -322,6 +354,7 @@ class Argument(NamedTuple):
     written: list[Piece]
     value: list[Piece]
     known: bool = True
+    """Whether everything in it could be expanded."""
 
     @property
     def text(self) -> str:
@@ -333,6 +366,7 @@ class ShellText(NamedTuple):
 
     source: Source
     inner: DerivedSource | None = None
+    """The text for the other shell; None for the source itself."""
 
     @property
     def text(self) -> str:
@@ -353,6 +387,7 @@ class ShellScope(NamedTuple):
 
     def arguments(self, word: Word) -> Iterator[Argument]:
         """Yields the arguments that a word expands to: one, several or none."""
+        # `"$@"` has three parts: the variable and two quotes.
         written = self.text.text[word[0].start : word[-1].end] if len(word) <= 3 else ""
         if self.parameters is not None and written in ('"$@"', '"${@}"'):
             yield from self.parameters
@@ -390,6 +425,7 @@ class ShellScope(NamedTuple):
             yield argument
 
     def _value(self, written: str, bit: WordPart) -> VariableValue | None:
+        """Returns the value of the variable expression `written`; None to leave it unexpanded."""
         match = _VARIABLE.match(written)
         assert match is not None
         name = match[1]
@@ -400,15 +436,19 @@ class ShellScope(NamedTuple):
         elif name in "@*" and self.parameters is not None:
             known = all(parameter.known for parameter in self.parameters)
             value = VariableValue(" ".join(parameter.text for parameter in self.parameters), known)
+        # With a colon, as in `${name:-default}`, an empty value is replaced by the default.
         if value is None or (match[2] and not value.text):
             return None
+        # If the script sets IFS, it is unknown where an unquoted value is split.
         if not bit.quoted and "IFS" in self.variables:
             return None
-        # PCS="pcs -f $FILE" says enough to find the commands.
+        # A partly unknown value is used only if it begins a command: PCS="pcs -f $FILE" says enough to find
+        # the calls of pcs.
         return value if value.known or _BEGINS_COMMAND.match(value.text) else None
 
 
 def _append_bit(argument: Argument, bit: WordPart, piece: Piece) -> Argument:
+    """Adds a part of a word that is not expanded to an argument, and returns the argument."""
     if bit.kind is WordPartKind.STRAY:
         # Escaped, so that a later parser does not treat it as a quote that ends in another command.
         argument.written.append(piece._replace(text=f"\\{piece.text}"))
@@ -463,6 +503,7 @@ class _Wrapper(NamedTuple):
 
 
 _CONTAINER = _Wrapper("euw", 2)
+"""The syntax of `docker exec` and the like. The two operands are `exec` and the container."""
 _WRAPPERS = {
     **dict.fromkeys(("command", "exec", "nohup", "time", "setsid"), _Wrapper()),
     **dict.fromkeys(("docker", "podman", "lxc", "incus", "multipass"), _CONTAINER),
@@ -484,6 +525,7 @@ _PROGRAM_VARIABLE = re.compile(
     r"(?i)\$\{?_?(pcs|crm|sudo|ssh)(?:_?(?:bin|cmd|command|exe|exec|path))?(?::?[-=].*)?\}?"
     r"|(?:\$\(|`)(?:which|command -v|type -p) (pcs|crm)[)`]"
 )
+"""A word that stands for a program, such as `$PCS_BIN` or `$(which pcs)`."""
 
 
 class Program(NamedTuple):
@@ -493,11 +535,12 @@ class Program(NamedTuple):
     name: str
     arguments: Sequence[Argument]
     word: Argument | None = None
+    """The word that names the program."""
 
 
 def program(words: Sequence[Argument]) -> Program:
     """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh."""
-    at, wrapped = 0, False
+    at, may_open_shell = 0, False
     while at < len(words):
         word, name = words[at], _program_name(words[at].text)
         at += 1
@@ -506,14 +549,17 @@ def program(words: Sequence[Argument]) -> Program:
         if wrapper := _WRAPPERS.get(name):
             if wrapper is _CONTAINER and [word.text for word in words[at : at + 1]] != ["exec"]:
                 return Program(name, words[at:], word)
-            at, wrapped = _after_options(words, at, wrapper), name in ("sudo", "chroot")
+            at, may_open_shell = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:
                 return Program(SHELL, _remote_command(words[at:]))
         elif not ASSIGNMENT.match(word.text) and (word.known or name in ("pcs", "crm")):
             return Program(name, words[at:], word)
+        # Other words with an unknown value are skipped as possible wrappers. One such as `$ECHO` only
+        # prints the command.
         elif not word.known and not ASSIGNMENT.match(word.text) and "echo" in name.lower():
             break
-    return Program(SHELL if wrapped else "", ())
+    # Without a command, sudo (with -i or -s) and chroot start a shell that reads standard input.
+    return Program(SHELL if may_open_shell else "", ())
 
 
 def _program_name(text: str) -> str:
@@ -522,6 +568,8 @@ def _program_name(text: str) -> str:
 
 
 def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int:
+    """Returns the index of the first word after the options and operands of a wrapper, which begin at
+    `at`."""
     operands = wrapper.operands
     while at < len(words):
         text = words[at].text
@@ -529,6 +577,8 @@ def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int
             at += text in _LONG_WITH_VALUE
         elif text.startswith("-"):
             letters = [n for n, letter in enumerate(text) if letter in wrapper.with_value]
+            # The value is the next word only if the first letter that takes one ends this word: `-u root`,
+            # but not `-uroot`.
             at += letters[:1] == [len(text) - 1]
         elif operands:
             operands -= 1
@@ -548,6 +598,7 @@ def _remote_command(words: Sequence[Argument]) -> Sequence[Argument]:
 
 
 def _shell_program(words: Sequence[Argument]) -> Program:
+    """Returns the program for a shell with these arguments. Its script is the word after `-c`, if any."""
     for at, word in enumerate(words):
         if re.fullmatch(r"-[a-z]*c|--command", word.text):
             return Program(SHELL, words[at + 1 : at + 2])

@@ -17,19 +17,24 @@ from hadoctor.syntax.derived import REMARK_PREFIX, DerivedSource, Piece, Remark,
 from hadoctor.syntax.yaml import Node, Scalar, YamlError, YamlMapping, YamlSequence, parse_documents
 
 MAX_SCRIPT_BYTES = 4 * 1024 * 1024
+"""The maximum size of the joined script. Loops and YAML aliases can multiply a text."""
 MAX_ITEM_USES = 20
-"""Limits on the size of the script and on the uses of a loop item, as loops and aliases multiply a text."""
+"""The maximum number of uses of a loop item that are replaced in one text."""
 
 _COMMAND_MODULE = re.compile(r"(?:ansible\.(?:builtin|legacy)\.)?(command|shell|raw)")
 _UNCONDITIONAL_SECTIONS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
 _CONDITIONAL_SECTIONS = ("rescue", "handlers")
 _READ_ONLY_MODULES = ("assert", "debug", "fail", "pause", "set_fact", "setup", "stat", "wait_for")
 _TAG = r"\{\{.{0,500}?\}\}|\{%.{0,500}?%\}"
+"""A tag of Jinja."""
 _WORD = re.compile(rf"""(?s)(?:{_TAG}|"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s\\])+""")
 _UNQUOTED = re.compile(
     rf"""(?s){_TAG}|\$?\{{\w*\}}?|"(?:\\.|[^"\\])*"|'[^']*'|\\.|((?:(?!\$\{{)[^'"\\{{])+)"""
 )
+"""The parts of a word. Group 1 matches only those outside quotes, tags and variables."""
 _LONE_BACKSLASH = re.compile(rf"{_WORD.pattern}|(?<= )(\\ +)(\n?)")
+"""Skips words, so that group 1 matches only a backslash between blanks. Group 2 is the line end after
+it."""
 _ANSIBLE_ARGUMENT = re.compile(
     r"(?:chdir|creates|removes|executable|warn|stdin\w*|strip_empty_ends)="
 )
@@ -43,17 +48,22 @@ Change = tuple[int, int, str | list[Piece]]
 
 
 class CommandTask(NamedTuple):
+    """A task or a Salt state that runs a command."""
+
     at: Span
     command: Node
     shell: bool
     """Whether a shell reads the command. If not, it is only split into words."""
     conditional: bool
+    """Whether it may be skipped: it has a `when`, or is a handler, a rescue task or a Salt state."""
     loop: Node | None = None
+    """The items that it is repeated for."""
     split: bool = False
     """Whether Ansible splits the text first, in search of its own arguments."""
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
+    """Returns the configurations that the command tasks and the variables of `ha_cluster` build."""
     try:
         roots = parse_documents(source)
     except YamlError:
@@ -66,8 +76,10 @@ def parts(source: Source) -> list[EmbeddedPart]:
         text = _text_of(pieces)
         if (size := size + len(text)) > MAX_SCRIPT_BYTES:
             return []
-        # A task that deletes is usually a clean-up, which runs before the others or instead of them.
+        # A task that deletes is usually a clean-up, which runs before the others or instead of them. So it
+        # is marked as optional, and does not delete what the others define.
         steps.append((pieces, task.conditional or bool(_REMOVES.search(text))))
+    # `at[1:]` is the start and the end of a span.
     keeps = contradiction_filter(source, [task.at[1:] for task in tasks if task.conditional])
     extracted = [part._replace(keeps=keeps) for part in parts_of_steps(source, steps)]
     extracted += ha_cluster_parts(source, roots)
@@ -102,6 +114,7 @@ def _commands_with_tasks(tasks: list[CommandTask]) -> Iterator[tuple[list[Piece]
 
 def _changing_tasks(node: Node | None) -> Iterator[Span]:
     """Yields the places of the tasks and states that may change something."""
+    # A mapping is a Salt file, and a sequence is a list of plays or tasks.
     if isinstance(node, YamlMapping):
         yield from (state.at for _, state in node.entries.values())
     for task in node.items if isinstance(node, YamlSequence) else ():
@@ -110,6 +123,7 @@ def _changing_tasks(node: Node | None) -> Iterator[Span]:
             if isinstance(task, YamlMapping)
             else {""}
         )
+        # A play or a block changes nothing itself, unless it has roles. Its tasks are examined below.
         if "roles" in keys or keys.isdisjoint(
             (*_UNCONDITIONAL_SECTIONS, "hosts", *_READ_ONLY_MODULES)
         ):
@@ -234,6 +248,7 @@ def _apply_changes(pieces: list[Piece], changes: list[Change]) -> list[Piece]:
         for number in range(bisect_right(starts, start) - 1, bisect_left(starts, end)):
             text, begins, ends = pieces[number]
             first, last = max(0, start - starts[number]), min(len(text), end - starts[number])
+            # Only a piece that is as long as its place in the file can be cut at the same offsets there.
             if len(text) == ends - begins:
                 begins, ends = begins + first, begins + last
             yield Piece(text[first:last], begins, ends)
@@ -252,6 +267,8 @@ def _remarks(source: Source, roots: list[Node]) -> Iterator[Remark]:
     """Yields the `hadoctor:` comments. Each applies to the task, block or item that begins below it."""
     if REMARK_PREFIX not in source.data:
         return
+    # `ends` has the last line of the longest node that begins in each line. `scalars` has the lines inside
+    # multi-line values.
     ends: dict[int, int] = {}
     scalars: set[int] = set()
     todo = [child for root in roots for child in _children(root)]
@@ -261,6 +278,7 @@ def _remarks(source: Source, roots: list[Node]) -> Iterator[Remark]:
         if isinstance(node, Scalar):
             scalars.update(range(node.at.line + 1, last + 1))
         else:
+            # A mapping or a list may end in the indentation of the next line, which does not belong to it.
             last -= not source.data[source.line_starts[last - 1] : node.at.end].strip()
         ends[node.at.line] = max(last, ends.get(node.at.line, 0))
         todo += _children(node)
@@ -354,6 +372,7 @@ def _word(node: Node | None, *path: str, prefix: str = "") -> Word:
 
 
 def _pairs(items: Iterable[Node]) -> Iterator[Word]:
+    """Yields `name=value` for each item with the keys `name` and `value`."""
     for item in items:
         if name := _word(item, "name"):
             yield [*name, added_piece("=", name[-1].end), *_word(item, "value")]
@@ -437,8 +456,10 @@ def _ha_cluster_commands(variables: YamlMapping) -> Iterator[Command]:
 
 
 def _primitive(primitive: Node, bundle: Node | None) -> Iterator[Word | str]:
+    """Yields the words that create a primitive, inside `bundle` if there is one."""
     agent, fence = _word(primitive, "agent"), "stonith:"
     if is_fence := _scalar_text(primitive, "agent").startswith(fence):
+        # `pcs stonith create` takes the agent without its class.
         agent = [
             Piece(text[len(fence) :], start + len(fence), end)
             if text.startswith(fence)
@@ -475,6 +496,7 @@ def _bundle(bundle: Node) -> Iterator[Word | str]:
 
 
 def _level_target(level: Node) -> Word:
+    """Returns the target of a fencing level in the syntax of pcs."""
     if name := _word(level, "target_attribute", prefix="attrib%"):
         return [*name, added_piece("=", name[-1].end), *_word(level, "target_value")]
     return _word(level, "target") or _word(level, "target_pattern", prefix="regexp%")

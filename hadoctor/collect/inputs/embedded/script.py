@@ -30,23 +30,30 @@ from hadoctor.syntax.derived import (
 from hadoctor.syntax.shell import PROMPT, Parser
 
 _MAIN = (0, 0)
+"""The key of the main part. An alternative has the `Branch` that it is in as its key."""
 _STATEMENT = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
 _VERBATIM_IN_SCRIPT = (
     rf"(?P<crm>(?i:{CRM_PROMPT}))|(?P<control>(?:\{{%.{{0,300}}%\}}|<%[^=].{{0,300}}%>)\s*?$)"
 )
+"""The lines that are not for the shell: `crm` has a prompt of the crm shell, and `control` a control tag of
+a template. The name of the group becomes `OtherLine.kind`."""
 _VERBATIM_IN_SESSION = (
     rf"{_VERBATIM_IN_SCRIPT}|"
     rf"(?P<loose>(?i:{_STATEMENT}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
 )
+"""In a session, there are also `loose` lines: crm statements without a prompt."""
 _TAG_LINE = r"[ \t]*\{%.{0,300}%\}[ \t]*\n"
 _NEEDLESS_BACKSLASH = rf"[&|;] \\(?=\n{_TAG_LINE})"
+"""A backslash after an operator and before a line with only a tag. It does not continue a command."""
 _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
+"""Input that only answers questions, as in `echo y | crm …`."""
 _POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
 _CLUSTER_COMMAND = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
 )
+"""The first words of the pcs commands that concern the configuration."""
 _PCS_SHOWS = re.compile(
     r"(?!cluster config u)\S+(?: (?:op|defaults|location|order|colocation|ticket|level|group|device|sbd))*"
     r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards)\b.*)?"
@@ -54,7 +61,10 @@ _PCS_SHOWS = re.compile(
     r"|cluster (?:start|stop|enable|disable|auth|sync|reload|verify|corosync)\b.*"
     r"|host (?!auth .* addr=).*"
 )
+"""The pcs commands that only show something or operate the cluster. They are left out."""
 _PCS_CHANGES = re.compile(r"(?!cluster (?:cib|destroy)|host )")
+"""Matches unless a command only prepares a change: it copies or pushes the CIB, destroys the old cluster or
+names hosts. Such commands alone are no configuration."""
 _DELETES = re.compile(
     r"(?:delete|erase|rm|remove)\b|cluster destroy"
     r"|(?:resource|stonith|constraint|tag|alert|acl|quorum) (?:\S+ ){0,2}?"
@@ -64,9 +74,11 @@ _DEFINES = re.compile(
     r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order) (\S+)"
     r"|(cluster setup)|(?:constraint|stonith level|resource (?:clone|promotable|master|op add)) .*"
 )
+"""A command that must not be given twice. Group 1 is the id that it defines, if it has one."""
 
 
 def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[EmbeddedPart]:
+    """Returns the configurations in a shell text. `blocks` is explained in `follow_script`."""
     flow = follow_script(source, blocks)
     collector = _PartCollector(flow.source, notes=not blocks and not is_script(source))
     for step in flow.finish():
@@ -80,6 +92,7 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
     `blocks` are the ranges of the text that have commands, if not all of it does. Variables keep their
     values from one block to the next, but a quote or here-document ends with its block."""
     whole_file = not blocks
+    # The text begins after the three bytes of a byte order mark, if it has one.
     blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
     text, blocks = _with_ascii_pcs_commands(_with_tags_joined(source), blocks)
     flow = ShellFlow(text, re.compile(_VERBATIM_IN_SCRIPT, re.MULTILINE))
@@ -97,7 +110,9 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
 
 def _with_tags_joined(source: Source) -> Source:
     """Returns the text with continued commands joined across Jinja control tags, at the same length.
-    Ansible drops the line end after such a tag."""
+
+    Ansible drops the line end after such a tag, so the command goes on in the next line. That line end
+    becomes a blank here, if the command closes all the tags that it opens."""
     if b"{%" not in source.data:
         return source
     blanks = [match.end() - 1 for match in re.finditer(_NEEDLESS_BACKSLASH, source.text)]
@@ -122,7 +137,7 @@ def _with_ascii_pcs_commands(
     source: Source, blocks: Sequence[tuple[int, int]]
 ) -> tuple[Source, Sequence[tuple[int, int]]]:
     """Returns the text with ASCII quotes and dashes in its pcs commands, and the new ranges of the blocks.
-    Typographic characters in crm text stay, because they are reported."""
+    Typographic characters in crm text stay, because `altered.py` reports them."""
     if source.data.isascii() or b"pcs" not in source.data:
         return source, blocks
     pieces: list[Piece] = []
@@ -144,8 +159,8 @@ def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
 
     It is a comment if other commands have no `#`, and in a configuration. `comments` says that the file's
     own language has such comments, and `alone` that the text is the whole file."""
-    marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_CLUSTER_COMMAND})", text)
-    if not marked or text.startswith("#!"):
+    after_hash = re.findall(rf"(?m)^[ \t]*#[ \t]+({_CLUSTER_COMMAND})", text)
+    if not after_hash or text.startswith("#!"):
         return False
     code = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
     if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_CLUSTER_COMMAND}", code):
@@ -154,9 +169,9 @@ def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
         return True
     if (comments and code.strip()) or NOTATIONS[CONF].detect(code) or NOTATIONS[CRM].detect(code):
         return False
-    if any("pcs" in command for command in marked):
+    if any("pcs" in command for command in after_hash):
         return True
-    return len(marked) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", code)
+    return len(after_hash) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", code)
 
 
 class _Commands:
@@ -164,20 +179,27 @@ class _Commands:
 
     def __init__(self) -> None:
         self.texts: dict[Branch, list[Piece]] = {_MAIN: []}
+        """The text of each part."""
         self.changed: set[Branch] = set()
+        """The parts with a command that changes the configuration."""
         self.chosen: dict[int, int] = {}
+        """For each `if` or `case`, the branch that belongs to the main part."""
         self.defined: dict[tuple[Branch, str], Call] = {}
+        """The first call that has defined something, by part and id."""
         self.seen: set[tuple[int, str]] = set()
+        """The offset and the words of each defining command so far."""
         self.reset = False
-        """Whether a command that may delete something was left out."""
+        """Whether a command that may delete something was left out. A second definition of an id is then no
+        mistake."""
 
     def line(self, pieces: Sequence[Piece], part: Branch = _MAIN) -> None:
+        """Appends a line to a part."""
         if pieces:
             self.texts.setdefault(part, []).extend((*pieces, added_piece("\n", pieces[-1].end)))
 
     def place(self, call: Call, words: str) -> Branch | None:
-        """Returns the part to which a command that changes the configuration belongs; None to leave it
-        out."""
+        """Returns the part to which a command that changes the configuration belongs; None to leave it out.
+        `words` are its arguments."""
         if _DELETES.match(words):
             if not call.certain:
                 self.reset = True
@@ -193,6 +215,8 @@ class _Commands:
             self.seen.add((call.lead.start, words))
             earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
             if earlier is not call and (self.reset or not (call.certain and earlier.certain)):
+                # A second definition is an alternative if the first may not be in effect. Outside any
+                # branch, it gets a key of its own: no `if` has the number -1.
                 return call.branches[-1] if call.branches else (-1, call.lead.start)
         return part
 
@@ -205,18 +229,24 @@ class _PartCollector:
         self.source, self.notes = source, notes
         self.programs = {CRM: _Commands(), PCS: _Commands()}
         self.remarks: list[Piece] = []
+        """The `hadoctor:` comments that wait for the next command."""
         self.files: dict[str, list[Piece] | None] = {}
         """What is written to each file; None if that is not known."""
         self.confs: list[list[Piece]] = []
+        """The earlier contents of files that were overwritten. Each may be a corosync.conf."""
         self.runs_crm = False
+        """Whether the text calls the crm shell or has its prompt."""
         self.loaded: list[tuple[int, int]] = []
-        """The files with crm text. `crm configure load` replaces what an earlier one has defined."""
+        """The ranges of the here-documents that write crm text to a file. `crm configure load` replaces
+        what an earlier file has defined, so contradictions between them are not reported."""
 
     def parts(self) -> Iterator[EmbeddedPart]:
         keeps = contradiction_filter(self.source, self.loaded) if self.loaded else None
         for kind, commands in self.programs.items():
             for part, pieces in commands.texts.items():
                 text = DerivedSource(self.source, pieces)
+                # Without any change, crm text still counts if a session has printed it, as `crm configure
+                # show` does.
                 shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
                 if part in commands.changed or shown:
                     yield EmbeddedPart(text, kind, keeps=keeps)
@@ -241,6 +271,7 @@ class _PartCollector:
             crm.line([step.piece])
 
     def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
+        """Appends a command to a part, after the remarks that wait for it."""
         commands = self.programs[kind]
         for remark in self.remarks:
             commands.line([remark], part)
@@ -268,6 +299,7 @@ class _PartCollector:
 
     def _pcs(self, call: Call) -> None:
         texts = [argument.text for argument in call.program.arguments]
+        # The words of the command, without options and without the file after `-f`.
         words = " ".join(
             text
             for before, text in zip(("", *texts), texts, strict=False)
@@ -291,6 +323,7 @@ class _PartCollector:
             " ".join((CRM, *(argument.text for argument in call.program.arguments)))
         )
         if words.startswith("- "):
+            # In a list such as `crm configure - enters the configuration level`, nothing is run.
             return  # A list of commands, each with its description.
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
         # With a statement among its arguments, crm reads only the answers to its questions.
@@ -309,7 +342,8 @@ class _PartCollector:
 
     def _statements(self, call: Call, stdin: ShellInput, command: Sequence[Piece]) -> None:
         """Adds the statements of a here-document for the crm shell."""
-        # An escaped `$` stays so, to tell it from the `$role` that the shell removes.
+        # An escaped `$` keeps its backslash, so that the reader of crm text can tell it from an unescaped
+        # `$role`, which the shell would remove as a variable.
         pieces = [
             piece._replace(text="\\$") if piece.text == "$" and not stdin.literal else piece
             for piece in stdin.content.value
@@ -353,16 +387,19 @@ class _PartCollector:
         yield Piece(name, min(start, end), end)
         for argument in call.program.arguments:
             start = argument.written[0].start
+            # Keep the original blanks between two arguments; replace anything else by one blank.
             gap = self.source.text[end:start] if start - end < 80 else ""
             yield Piece(gap if gap and not gap.strip(" \t") else " ", min(end, start), start)
             yield from map(_for_crm, argument.written) if name == CRM else argument.written
             end = argument.written[-1].end
         if call.comment and re.match("#[a-z]", call.comment.text):
-            # The reader reports #uname, which the shell drops.
+            # To the shell, `#uname` in a rule begins a comment. It is passed on, so that the reader of the
+            # commands can report the loss.
             yield from (added_piece(" ", call.comment.start), call.comment)
 
 
 def _is_crm_file(path: str, text: str) -> bool:
+    """Returns whether a file that a script writes contains crm text."""
     if text.startswith("#!") or path.endswith((".md", ".sh")):
         return False
     named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{_STATEMENT}", text)
@@ -395,6 +432,8 @@ def contradiction_filter(
 
     def keeps(code: str, finding: Finding) -> bool:
         places = (finding.at, *(note.at for note in finding.notes))
+        # The borders alternate between starts and ends, so an odd number identifies a range. All even
+        # numbers mean outside, and count as 0.
         numbers = {bisect_right(borders, at.start) for at in places}
         return (
             code not in CONTRADICTIONS
@@ -418,13 +457,15 @@ def parts_of_steps(source: Source, steps: Iterable[Step]) -> list[EmbeddedPart]:
 
 def join_steps(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
     """Returns the steps joined into one script, and the range of each step in it."""
-    # After an empty line, a step that begins with `#!` does not decide for the others.
+    # The script begins with an empty line. Otherwise a `#!` in the first step would make `is_script` true
+    # for all steps.
     pieces, ranges, size = [added_piece("\n", 0)], [], 1
     for commands, optional in steps:
         text = "".join(piece.text for piece in commands)
         if not text.strip():
             continue
-        # In a condition, a variable would lose its known value.
+        # An optional step is put into an `if`, which makes its commands uncertain. Not so a whole script,
+        # or a step that assigns a variable: `ShellFlow` would forget the value at the `fi`.
         wrapped = optional and not re.search(r"(?m)\A#!|^[ \t]*(?:export )?\w+=", text)
         before, after = ("if maybe; then\n", "\n\nfi\n") if wrapped else ("", "\n\n")
         pieces += (

@@ -56,6 +56,7 @@ _REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-
 
 def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject | Input | None:
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text."""
+    # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
     text = _TemplateText(source, kind)
@@ -67,6 +68,7 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
         else None
     )
     readings = []
+    # There are at least four readings, even without conditions, so that the stand-in values vary.
     for number, holds in enumerate(placeholders.choices(blocks, 4) if blocks else ()):
         values = placeholders.StandIns(number)
         chosen = list(placeholders.selected_blocks(blocks or [], holds, number))
@@ -85,23 +87,29 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
 
 
 class _TemplateText:
-    """A text with its tags and holes."""
+    """A text with its tags and holes. A hole is a word or value with placeholders in it."""
 
     def __init__(self, source: Source, kind: str) -> None:
         self.source, self.kind = source, kind
         self.tags = list(placeholders.tags(source.text))
         bare = placeholders.masked(source.text, self.tags)
         self.control = [tag for tag in self.tags if tag.kind != "value"]
+        """The tags that print no value: conditions, loops, comments and the like."""
         self.places = find_placeholders(bare, kind, self.tags)
+        """The start and end of each placeholder."""
         self.mask = covered(bare, self.places)
+        """The text with placeholders overwritten by UNKNOWN, and control tags by SILENT."""
         self.holes = list(filter(self._counts, holes(self.mask, kind) if self.places else ()))
+        # In a finished configuration, what looks like a placeholder may be a real value. One certain
+        # placeholder is needed to believe the others.
         if self.finished and not any(map(self._is_certain, self.holes)):
             self.holes = []
         self._starts = [hole.start for hole in self.holes]
 
     @cached_property
     def finished(self) -> bool:
-        """Returns whether the text is presented as a configuration that can be used as it is."""
+        """Returns whether the text is presented as a configuration that can be used as it is: it is a plain
+        file, and neither a template by name or by its tags, nor a script."""
         source = self.source
         plain = self.kind in (CONF, CRM, CIB) and source.file is source
         has_control = any(map(self._is_statement, self.control))
@@ -152,15 +160,19 @@ class _TemplateText:
             return False
         if re.fullmatch(r"<[A-Z][A-Z\d_ -]+>", text) or re.search(r"@@\w+@@", text):
             return True
+        # Where an option takes a number, an address or a keyword, a placeholder cannot be meant literally.
+        # In a path it can.
         if hole.role is Role.VALUE:
             typed = placeholders.values(hole.key, self.kind)
             return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
-        # Notes and pasted sessions have all kinds of words.
+        # Notes and pasted sessions have all kinds of words, so only an invalid id or a variable in a
+        # corosync.conf is certain.
         invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
         return invalid or (self.kind == CONF and text.startswith("${"))
 
     @cached_property
     def _from_cluster(self) -> bool:
+        """Returns whether the text is a CIB that Pacemaker has written."""
         return b"cib-last-written=" in self.source.data
 
     def pieces(
@@ -169,6 +181,7 @@ class _TemplateText:
         values: placeholders.StandIns,
     ) -> Iterator[Piece]:
         """Yields the text of one reading: the chosen blocks, with stand-ins for their placeholders."""
+        # A placeholder that also occurs outside all loops has the same value in each iteration.
         outside = {
             self.source.text[start:end]
             for block, rounds in chosen
@@ -191,6 +204,8 @@ class _TemplateText:
         for hole in self.holes[first : bisect_left(self._starts, end)]:
             begins, ends = max(start, hole.start), min(end, hole.end)
             places = self.within(begins, ends)
+            # The key `ring` marks the link number in `ring{{ n }}_addr`. Only that part of the name is
+            # replaced.
             if hole.key == "ring" or not (hole.role is Role.LINES or self._values(hole)):
                 yield from ((*place, hole) for place in places)
             elif places:
@@ -202,6 +217,7 @@ class _TemplateText:
     def _stand_in(
         self, hole: Hole, text: str, rounds: tuple[int, ...], values: placeholders.StandIns
     ) -> str:
+        """Returns the text that replaces the placeholder `text` in one reading."""
         if hole.role is Role.LINES:
             return ""
         if choices := self._values(hole):
@@ -232,6 +248,8 @@ class _TemplateText:
             if hole.role is Role.ID
         )
         ends = {(parts[0], parts[-1]) for parts in masks}
+        # An id with placeholders is known by its literal beginning and end. With very many of them, the
+        # comparison is skipped and any name may be one.
         return lambda name: (
             len(ends) > 200
             or any(
@@ -260,16 +278,18 @@ def _template_subject(
     blocks: list[placeholders.TemplateBlock],
 ) -> Subject:
     source, kind = text.source, text.kind
+    # The placeholders that are tags of a template language, such as `{{ name }}`.
     tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
     answer = _report_placeholders(text, complete=bool(readings))
-    # Baselines record template tags under the rules for altered texts, so those rules report them.
-    legacy = (
+    # Existing baseline files record such tags under COR002, PCM001 or PCM007. So the finding is passed to
+    # those rules, in `AlteredConf` or `PacemakerFile.altered`, and the baselines still match.
+    baseline_finding = (
         _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
     )
-    raw = read(source) if text.finished and not legacy else None
+    raw = read(source) if text.finished and not baseline_finding else None
     undefined, incomplete = _find_uncertainties(text, readings)
     template = Template(
-        None if legacy else answer,
+        None if baseline_finding else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
         [(block.start, block.needs) for block in placeholders.flatten(blocks)],
@@ -283,12 +303,14 @@ def _template_subject(
         from hadoctor.model.corosync import Corosync, CorosyncFile
 
         known |= {Corosync: NOT_FILLED, CorosyncFile: NOT_FILLED}
-        known |= {AlteredConf: AlteredConf("template", legacy)} if legacy else {}
+        known |= (
+            {AlteredConf: AlteredConf("template", baseline_finding)} if baseline_finding else {}
+        )
     else:
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=legacy)
+        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=baseline_finding)
         known |= {PacemakerFile: file, Pacemaker: NOT_FILLED}
     parts = [part for reading in readings for part in with_parts([reading.subject])]
     return Subject(
@@ -309,11 +331,11 @@ def _find_uncertainties(
 ) -> tuple[list[tuple[int, int]], bool]:
     """Returns the places of the undefined names that a placeholder may define, and whether the text may
     have more in it than the readings show."""
-    more = any(hole.role is Role.LINES for hole in text.holes)
-    more |= any(tag.kind == "include" for tag in text.control)
+    may_have_more = any(hole.role is Role.LINES for hole in text.holes)
+    may_have_more |= any(tag.kind == "include" for tag in text.control)
     affects_others = any(_affects_other_statements(hole, text) for hole in text.holes)
     if text.kind == CONF:
-        return [], more or affects_others
+        return [], may_have_more or affects_others
     from hadoctor.facts.kinds import PacemakerFile
 
     undefined: list[Span] = []
@@ -326,12 +348,12 @@ def _find_uncertainties(
             None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
         ):
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
-            more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
+            may_have_more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
         names = (*file.elsewhere, *(refusal.at for refusal in file.refusals if refusal.missing))
         undefined += filter(None, map(reading.place, names))
     may_define = text.may_define()
-    uncertain = [(at.start, at.end) for at in undefined if more or may_define(at.text)]
-    return uncertain, more or affects_others or bool(uncertain)
+    uncertain = [(at.start, at.end) for at in undefined if may_have_more or may_define(at.text)]
+    return uncertain, may_have_more or affects_others or bool(uncertain)
 
 
 def _affects_other_statements(hole: Hole, text: _TemplateText) -> bool:
@@ -370,11 +392,13 @@ def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Un
 
 
 def _as_in_baselines(finding: Finding, text: _TemplateText, targets: Targets) -> Finding:
-    """Returns the finding with the place and `blocks` that baselines have recorded."""
+    """Returns the finding with the place and `blocks` that existing baseline files have recorded, so that
+    they still match it."""
     from hadoctor.collect.inputs.altered import is_rejected_by_corosync
 
     source, start = text.source, finding.at.start
     if text.kind != CONF or not source.name.endswith(".conf"):
+        # The place is only the two characters that open the tag.
         return finding._replace(at=source.span(start, start + 2))
     return finding._replace(
         blocks=Blocks.LOAD if is_rejected_by_corosync(source, targets.corosync) else None
@@ -390,7 +414,8 @@ _HEAD_SIZE = 65536
 
 
 def is_rendered(path: str) -> bool:
-    """Returns whether a state next to the file or above it names the file, and has Jinja render files."""
+    """Returns whether Salt renders a file as a template: a state file next to it or above it contains both
+    its name and `template: jinja`."""
     name = os.fsencode(os.path.basename(path))
     for state in islice(_salt_state_files(path), _MAX_STATES):
         with suppress(OSError):

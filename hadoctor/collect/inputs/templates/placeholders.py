@@ -17,29 +17,35 @@ UNKNOWN = "\x01"
 
 _NAME = r"[A-Za-z_][\w.-]{0,80}"
 _MARKED = rf"@@{_NAME}@@|%%{_NAME}%%|(?<![\w@])@[A-Z_]{{2,80}}@|__[A-Z][A-Z\d_]{{0,80}}__"
+"""Placeholders of build tools: `@@name@@`, `%%name%%`, `@NAME@`, `__NAME__`."""
 _BRACES = rf"(?<![%$\\])\{{{_NAME}\}}|#\{{[^{{}}\n]{{1,200}}\}}"
 _ANGLES = r"(?<!<)<[A-Za-z][\w .,:/|-]{0,80}(?<![ /])>"
 _SHELL = (
     r"(?<!\\)(?:\$\{[^{}\n]{1,200}\}|\$\((?:[^()\n]|\([^()\n]{0,200}\)){1,400}\)|`[^`\n]{1,200}`"
     r"|\$(?!(?:id|role|name)[=-]|\w{1,80}:[\w-]{1,80}=)(?:[A-Za-z_]\w*|[\d@*]))"
 )
+"""Variables and command substitutions of the shell, except crm syntax such as `$id=` and `$role=`."""
 _AGENT_VARIABLE = r"\$\{?(?:OCF_|HA_|CRM_)"
+"""The variables that Pacemaker gives to agents. They are meant literally in a parameter."""
 _STYLES = {
     CONF: rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}|(?<=: )\{{{_NAME}(?=\r?$)",
     CIB: rf"{_MARKED}|{_BRACES}|{_SHELL}|(?<==[\"']){_ANGLES}|&lt;[A-Z][\w -]{{0,80}}&gt;",
 }
+"""The placeholder syntaxes of the notations that differ from the default in `find_placeholders`."""
 _COMMENTS = {CIB: r"<!--(?s:.*?)(?:-->|\Z)"}
 _WORDS = re.compile(
     r"""(?P<end>\n)|\\\r?\n|(?P<word>(?:[^\s"'\\]|\\[^\r\n]"""
     r"""|"(?:[^"\\\n]|\\(?s:.))*"|'[^'\n]*'|["'])+)"""
 )
 _QUOTES = re.compile(r"""\\.|"(?:\\.|[^"\\\n])*"?|(?<!\S)#.*|('[^'\n]*'?)""")
+"""Quoted strings, escapes and comments of the shell. Group 1 is a string in single quotes."""
 _ATTRIBUTE = r"""(?<![\w:-])([\w:-]+)\s*=\s*("[^"]*"|'[^']*')"""
 _NEXT_RESOURCE = re.compile(r"</?(?:primitive|template)\b|\Z")
 _DEFINES = (
     "primitive rsc_template group clone ms master bundle location colocation order tag rsc_ticket"
 ).split()
 _BEFORE_PAIRS = ("params", "meta", "attributes", "utilization", "property", "rsc_defaults")
+"""The words of the crm shell after which `name=value` pairs follow."""
 _TAKES_HOSTS = (
     r" (?:cluster (?:setup|auth|start|stop|enable|node (?:add|remove|delete))|host auth) "
 )
@@ -68,6 +74,7 @@ class Hole(NamedTuple):
     around: tuple[int, int]
     """The range of the option with its value, or else of the statement."""
     key: str = ""
+    """The name of the option whose value it is, if any."""
 
 
 def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[int, int]]:
@@ -80,6 +87,7 @@ def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[i
     places, starts = [], dict(places)
     for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
         start, end = match.span()
+        # Tags that touch each other are one run of UNKNOWN. Split it into the single tags again.
         if start in starts:
             while start < end and start in starts:
                 places.append((start, starts[start]))
@@ -132,6 +140,8 @@ def _holes_in_conf(mask: str) -> Iterator[Hole]:
         key, colon, _ = line[0].partition(":")
         start, end = around = line.span()
         if colon:
+            # In `ring{{ n }}_addr`, the placeholder in the key is a link number, which gets the key `ring`.
+            # In any other key, it is an unknown word.
             name = re.sub(f"{UNKNOWN}+", "X", key.strip(f" \t{SILENT}"))
             role = Role.VALUE if name == "ringX_addr" else Role.WORD
             yield Hole(start, start + len(key), role, around, "ring" * (role is Role.VALUE))
@@ -200,6 +210,8 @@ def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]
     if texts[0].startswith(UNKNOWN):
         yield Hole(*statement, Role.LINES, statement)
         return
+    # A placeholder that is a whole word can stand for any number of options, but only where options may
+    # follow. `pairs` says whether they may follow the previous word.
     takes_pairs = not {"cluster", "constraint", "location", "quorum"}.intersection(texts[:4])
     hosts = kind == PCS and re.search(_TAKES_HOSTS, " ".join(texts[:6]))
     pairs = False
@@ -235,6 +247,7 @@ def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]
 
 
 def _is_id(before: list[str], kind: str) -> bool:
+    """Returns whether the word after the words `before` is the id that a statement defines."""
     if kind == PCS:
         return before[-1:] in (["create"], ["--group"]) or before[-2:] == ["group", "add"]
     return len(before) == 1 and before[0] in _DEFINES
@@ -248,11 +261,13 @@ MAX_NESTING = 64
 """The most conditions and loops around one line."""
 MAX_READINGS = 20
 _ITERATION_COUNTS = (2, 3, 1, 4)
+"""How often an outermost loop runs in the first reading, the second, and so on."""
 
 _TAG_START = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
 _TAG_ENDS = {"{{": "}}", "{%": "%}", "{#": "#}", "<%": "%>"}
 _MAX_TAG_LENGTH = 2000
 _GO_CONTROL = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
+"""The `{{ … }}` tags of Go templates that print nothing."""
 _TAG_KINDS = (
     ("elif", r"(?:\} ?)?(?:elif|elsif|else if|when)\b(.*)"),
     ("else", r"(?:\} ?)?else\b()"),
@@ -265,23 +280,30 @@ _TAG_KINDS = (
     ("block", r"(?:block|filter|with|call)\b()"),
     ("include", r"(?:include|extends)\b()"),
 )
+"""The kind of a control tag, by a pattern whose group is its condition. The text in an `unused` block, such
+as a macro, is not printed in its place; that in a `block` always is."""
 
 
 class Tag(NamedTuple):
+    """A tag of a template language."""
+
     start: int
     end: int
     kind: str
-    """`value`, `silent`, or a kind from `_TAG_KINDS`."""
+    """`value` if it prints something, `silent` if it neither prints nor selects lines, or a kind from
+    `_TAG_KINDS`."""
     condition: str = ""
 
 
 def tags(text: str) -> Iterator[Tag]:
-    at, last = 0, text.rfind("%>")
+    at, last_erb_end = 0, text.rfind("%>")
     while opening := _TAG_START.search(text, at):
         start, at = opening.span()
-        # An ERB tag may hold a whole program.
+        # An ERB tag may hold a whole program, so its length is not limited.
         close = text.find(
-            _TAG_ENDS[opening[0]], at, last + 2 if opening[0] == "<%" else at + _MAX_TAG_LENGTH
+            _TAG_ENDS[opening[0]],
+            at,
+            last_erb_end + 2 if opening[0] == "<%" else at + _MAX_TAG_LENGTH,
         )
         body = text[at:close] if close > 0 else ""
         # `totem {{` is a typo, and `node {# first` has a comment.
@@ -292,6 +314,7 @@ def tags(text: str) -> Iterator[Tag]:
         if opening[0] == "{#" or body[0] == "#":
             yield Tag(start, at, "silent")
         elif body[0] == "=" or (opening[0] == "{{" and not re.fullmatch(_GO_CONTROL, code)):
+            # A tag such as `{{ ansible_managed }}` at the beginning of a line prints a comment.
             comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
             alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
             yield Tag(start, at, "silent" if comment and alone else "value")
@@ -306,6 +329,7 @@ def _is_section_brace(text: str, start: int, body: str) -> bool:
 
 
 def _classify_tag(code: str) -> tuple[str, str]:
+    # Only the two ends of long code matter for its kind.
     code = code if len(code) < 300 else f"{code[:150]} {code[-150:]}"
     # Ruby code that closes its own blocks selects no lines.
     if re.search(r"[ ;]end$", code) and not code.startswith("end"):
@@ -338,9 +362,11 @@ class TemplateBlock(NamedTuple):
     """Text between two tags, or a loop."""
 
     needs: Conditions
+    """The conditions under which it is printed."""
     start: int
     end: int
     body: list[TemplateBlock] | None = None
+    """The blocks inside a loop; None for plain text."""
 
 
 class _OpenBlock(NamedTuple):
@@ -352,6 +378,8 @@ class _OpenBlock(NamedTuple):
     otherwise: Conditions
     """The conditions for the next branch."""
     blocks: list[TemplateBlock]
+    """The list that receives the text that follows. For text that is never printed, it is a list that
+    nobody reads."""
 
 
 def blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
@@ -370,11 +398,13 @@ def blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
             return None
         if kind in ("if", "elif"):
             before = top.needs if kind == "if" else top.otherwise
+            # `not x` is the same condition as `x`, with the opposite outcome.
             name = re.sub(r"^(?:not |! ?|unless )(?=\S+$)", "", condition)
             holds = name == condition
             into = [] if top.kind == "unused" and kind == "if" else stack[-1].blocks
             stack.append(_OpenBlock("if", before | {name: holds}, before | {name: not holds}, into))
         elif kind == "else":
+            # The `else` of a loop is only for zero iterations, which no reading has.
             stack.append(
                 _OpenBlock("if", top.otherwise, {}, [] if top.kind == "for" else top.blocks)
             )
@@ -396,12 +426,14 @@ def flatten(tree: list[TemplateBlock]) -> Iterator[TemplateBlock]:
 
 
 def choices(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
-    """Returns which conditions hold in each reading.
+    """Returns which conditions hold in each reading. There are at least `minimum` readings.
 
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
-    that differ as much as possible, until each branch is in two of them."""
+    that differ as much as possible, until each branch is in two of them: `engine/templates.py` reports only
+    what at least two readings agree on."""
     branches = list({tuple(block.needs.items()): block.needs for block in flatten(tree)}.values())
     names = list(dict.fromkeys(name for needs in branches for name in needs))
+    # One pair of readings for all and none, and one pair for each bit of a condition's index, up to 8.
     minimum = max(minimum, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
     chosen: list[Conditions] = []
     seen: Counter[int] = Counter()
@@ -414,6 +446,8 @@ def choices(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
                     wanted |= needs
             if not wanted:
                 break
+        # A bit of its index decides whether a condition holds, so that any two conditions differ in some
+        # reading. The second reading of a pair is the opposite of the first. With -1, all conditions agree.
         bit = number // 2 - 1 if number < minimum else -1
         holds = {
             name: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, name in enumerate(names)
@@ -440,6 +474,7 @@ def selected_blocks(
 
 
 def _iteration_count(reading: int, depth: int) -> int:
+    """Returns how often a loop runs in a reading. `depth` is the number of loops around it."""
     if depth == 0:
         return _ITERATION_COUNTS[reading % len(_ITERATION_COUNTS)]
     return 1 + reading % 2 if depth == 1 else 1
@@ -467,6 +502,7 @@ _VALUES_BY_NAME = (
     (r"fstype", ("xfs", "gfs2", "nfs", "ext4")),
     (r"device|directory|config(?:file)?|binfile|datadir|logfile", ("/path{reading}/{n}",)),
 )
+"""Sample values by a pattern for the option's name. `StandIns.value` fills in the fields in braces."""
 _TIMES = ("60s", "5s", "600s", "0")
 _VALUES_BY_TYPE = {
     "BOOLEAN": ("true", "false"),
@@ -497,6 +533,7 @@ def _corosync_values(key: str) -> Sequence[str]:
         return option.words if option else ()
     if option.kind.bounds is None:
         return ("/path{reading}/{n}",) if option.kind is Kind.PATH else ()
+    # The samples vary around the default. A time without a numeric default gets 4000 ms, anything else 0.
     usual = int(option.default) if option.default.isdigit() else 4000 * (option.unit == "ms")
     low, high = option.low or 0, option.high or option.kind.bounds[1]
     numbers = (usual, usual * 10, usual // 2, usual * 3) if usual > 1 else (1, 0)
@@ -515,6 +552,7 @@ class StandIns:
 
     def __init__(self, reading: int) -> None:
         self.reading = reading
+        """The number of the reading."""
         self.names: dict[str, str] = {}
         """The placeholder behind each made-up name."""
         self._numbers: dict[object, int] = {}
@@ -522,17 +560,23 @@ class StandIns:
     def _number(self, *key: object) -> int:
         return self._numbers.setdefault(key, len(self._numbers) + 1)
 
-    def value(self, choices: Sequence[str], text: str, rounds: tuple[int, ...]) -> str:
+    def value(self, samples: Sequence[str], text: str, rounds: tuple[int, ...]) -> str:
+        """Returns one of `samples` for the placeholder `text`. `rounds` has the iteration numbers of the
+        loops around it."""
         number = self._number(text, rounds)
-        # Two switches are not always on or off together.
+        # Options with two values follow one of three sequences, so that two switches are not always on or
+        # off together.
         turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
-        chosen = choices[(turn if len(choices) == 2 else self.reading) % len(choices)]
+        chosen = samples[(turn if len(samples) == 2 else self.reading) % len(samples)]
+        # corosync has 8 links. Adding 201 gives the number of the reading three digits, as in 10.201.0.1.
         link = rounds[-1] if rounds else (number + self.reading) % 8
         return chosen.format(n=number, reading=self.reading + 201, link=link)
 
     def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
         """Returns a made-up word for a placeholder. With `name`, the word only names something, so a
         message may quote the placeholder instead."""
+        # `engine/templates.py` finds the words that begin with `zq` in messages, and puts the placeholders
+        # back.
         word = f"z{'qv'[not name]}{chr(ord('a') + self.reading)}{self._number(text, rounds)}z"
         if name:
             self.names[word] = text
