@@ -41,6 +41,7 @@ _UNKNOWN_FIELD_REASONS = {
     PacketField.RETURN: "the return route is unknown",
 }
 _MAY_NOT_APPLY = "it is uncertain whether it applies"
+"""The reason for an uncertain verdict if no more specific one is known."""
 
 
 class Allowed(NamedTuple):
@@ -50,6 +51,7 @@ class Allowed(NamedTuple):
 
 class Blocked(NamedTuple):
     rule: FirewallRule
+    """The rule or policy that drops or rejects the packet."""
 
 
 class Undecided(NamedTuple):
@@ -65,8 +67,11 @@ class _ChainResult(NamedTuple):
     """The possible results of a chain for a packet, each with the first rule that leads to it."""
 
     accepts: FirewallRule | None = None
+    """The first rule that may accept the packet."""
     drops: FirewallRule | None = None
+    """The first rule that may drop the packet."""
     unknown: tuple[FirewallRule, str] | None = None
+    """The first rule whose effect cannot be evaluated, with the reason."""
     through: bool = False
     """Whether the packet can reach the end of the chain, or return from it."""
     doubt: tuple[FirewallRule, str] | None = None
@@ -87,7 +92,8 @@ def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
         elif chain_verdict.rule and (
             allowed is None or (chain_verdict.rule.number and not allowed.number)
         ):
-            # A rule that matches the packet is more informative than the policy of a chain.
+            # Prefer a rule that matches the packet to the policy of a chain, which has the number 0: the
+            # rule is more informative.
             allowed = chain_verdict.rule
     if undecided is None and ruleset.doubts:
         return Undecided(None, ruleset.doubts[0])
@@ -97,59 +103,61 @@ def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
 def chain_verdicts(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[PathStep, Verdict]]:
     """Yields each base chain on the packet's path with its verdict, including the chains after one that
     blocks."""
-    for stop, result in _chain_results(ruleset, packet):
-        yield stop, _chain_verdict(stop, result)
+    for step, result in _chain_results(ruleset, packet):
+        yield step, _chain_verdict(step, result)
 
 
 def untracked(ruleset: RuleSet, packet: Packet) -> bool | None:
     """Returns whether a rule disables connection tracking for the packet, so that nothing counts as a reply
     to it."""
     is_untracked: bool | None = False
-    for stop, result in _chain_results(ruleset, packet):
-        is_untracked = _uncertain_or(is_untracked, _untracks(stop, result), True)
+    for step, result in _chain_results(ruleset, packet):
+        is_untracked = _uncertain_or(is_untracked, _untracks(step, result), True)
     return is_untracked
 
 
 def _chain_results(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[PathStep, _ChainResult]]:
     """Yields each base chain that sees the packet, with the result of evaluating it."""
     is_untracked: bool | None = False
-    for stop in path_steps(ruleset, packet):
-        if stop.chain.kind == "nat" and packet.state is ConnectionState.ESTABLISHED:
+    for step in path_steps(ruleset, packet):
+        if step.chain.kind == "nat" and packet.state is ConnectionState.ESTABLISHED:
             # Only the first packet of a connection goes through these chains.
             continue
-        result = _TableEvaluator(stop.table, field_values(packet, stop, is_untracked)).chain(
-            stop.chain.name, 0
+        result = _TableEvaluator(step.table, field_values(packet, step, is_untracked)).chain(
+            step.chain.name, 0
         )
-        yield stop, result
-        is_untracked = _uncertain_or(is_untracked, _untracks(stop, result), True)
+        yield step, result
+        is_untracked = _uncertain_or(is_untracked, _untracks(step, result), True)
 
 
-def _untracks(stop: PathStep, result: _ChainResult) -> bool | None:
+def _untracks(step: PathStep, result: _ChainResult) -> bool | None:
     """Returns whether the chain disables connection tracking for the packet; None if uncertain. A chain can
     only do so if it runs before the connection is looked up."""
-    return result.untracks if stop.chain.priority < CONNTRACK_PRIORITY else False
+    return result.untracks if step.chain.priority < CONNTRACK_PRIORITY else False
 
 
-def _chain_verdict(stop: PathStep, result: _ChainResult) -> Verdict:
-    policy = _policy_rule(stop)
+def _chain_verdict(step: PathStep, result: _ChainResult) -> Verdict:
+    """Returns the verdict of a base chain. Its policy decides about a packet that reaches its end."""
+    policy = _policy_rule(step)
     accepts, drops = result.accepts, result.drops
-    if result.through and stop.chain.policy is Verb.DROP:
+    if result.through and step.chain.policy is Verb.DROP:
         drops = drops or policy
     elif result.through:
         accepts = accepts or policy
     if result.unknown:
         return Undecided(*result.unknown)
-    if drops and (accepts or not stop.surely):
-        rule, why = result.doubt or (drops, stop.doubt or _MAY_NOT_APPLY)
+    # A drop is not certain if the chain may also accept the packet, or may not see it at all.
+    if drops and (accepts or not step.surely):
+        rule, why = result.doubt or (drops, step.doubt or _MAY_NOT_APPLY)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
 
 
-def _policy_rule(stop: PathStep) -> FirewallRule:
+def _policy_rule(step: PathStep) -> FirewallRule:
     """Returns the policy of a base chain as a rule without conditions."""
-    word = "drop" if stop.chain.policy is Verb.DROP else "accept"
-    action = Action(stop.chain.policy)
-    return FirewallRule(f"policy {word}", (), action, stop.table.label, stop.chain.name)
+    word = "drop" if step.chain.policy is Verb.DROP else "accept"
+    action = Action(step.chain.policy)
+    return FirewallRule(f"policy {word}", (), action, step.table.label, step.chain.name)
 
 
 _NO_MATCH = _ChainResult(through=True)
@@ -161,6 +169,7 @@ class _TableEvaluator:
 
     def __init__(self, table: Table, packet: FieldValues) -> None:
         self._chains, self._packet = table.chains, packet
+        # The cached result of each chain, by name; None while the chain is being evaluated.
         self._known: dict[str, _ChainResult | None] = {}
 
     def chain(self, name: str, depth: int) -> _ChainResult:
@@ -171,7 +180,8 @@ class _TableEvaluator:
             before = self._packet
             result = self._ends(self._chains[name], depth)
             if self._packet is not before:
-                # The packet's state has changed, so the next evaluation can differ.
+                # A rule has disabled connection tracking, so a later jump to this chain sees another state
+                # and can end differently. The result is not cached.
                 del self._known[name]
                 return result
             self._known[name] = result
@@ -187,6 +197,7 @@ class _TableEvaluator:
             certain = bool(applies)
             if rule.untrack and result.untracks is not True:
                 result = result._replace(untracks=True if certain else None)
+                # Below the base chain (depth 0), the jump that led here may itself have been uncertain.
                 self._untrack(certain and depth == 0)
             if isinstance(rule.action, VerdictMap):
                 result, stopped = self._choose(result, rule, rule.action, certain, why, depth)
@@ -203,6 +214,7 @@ class _TableEvaluator:
         state = "untracked" if certain else None
         if before not in (state, "untracked"):
             self._packet = {**self._packet, PacketField.STATE: state}
+            # The None entries stay: they mark the chains that are still being evaluated.
             self._known = {name: None for name, result in self._known.items() if result is None}
 
     def _applies(self, rule: FirewallRule) -> tuple[bool | None, str]:
@@ -234,27 +246,27 @@ class _TableEvaluator:
         self,
         result: _ChainResult,
         rule: FirewallRule,
-        choice: VerdictMap,
+        verdict_map: VerdictMap,
         certain: bool,
         why: str,
         depth: int,
     ) -> tuple[_ChainResult, bool]:
         """Applies a verdict map. Returns the updated result, and whether evaluation certainly leaves the
         chain."""
-        if choice.doubt:
-            certain, why = False, why or choice.doubt
-        for element, action in choice.entries:
-            matches = choice.matches(element, self._packet)
+        if verdict_map.doubt:
+            certain, why = False, why or verdict_map.doubt
+        for element, action in verdict_map.entries:
+            matches = verdict_map.matches(element, self._packet)
             if matches is False:
                 continue
             entry_certain = certain and matches is True
-            reason = why or ("" if matches else self._unknown(choice.fields))
+            reason = why or ("" if matches else self._unknown(verdict_map.fields))
             result, stopped = self._apply_action(result, rule, action, entry_certain, reason, depth)
             if stopped or matches is True:
                 return result, stopped
-        if choice.otherwise is None:
+        if verdict_map.otherwise is None:
             return result, False
-        return self._apply_action(result, rule, choice.otherwise, certain, why, depth)
+        return self._apply_action(result, rule, verdict_map.otherwise, certain, why, depth)
 
     def _apply_action(
         self,
@@ -271,32 +283,39 @@ class _TableEvaluator:
         `certain` is false if the rule may not apply; `why` then gives the reason."""
         if action.verb is Verb.NEXT:
             return result, False
-        inner = _ChainResult()
+        # `action_result` is what the action alone does with the packet.
+        action_result = _ChainResult()
         if action.verb in (Verb.JUMP, Verb.GOTO):
-            inner = self._jump(rule, action.target, depth)
-            if inner == _NO_MATCH and action.verb is Verb.JUMP:
+            action_result = self._jump(rule, action.target, depth)
+            if action_result == _NO_MATCH and action.verb is Verb.JUMP:
                 return result, False
         elif action.verb is Verb.ACCEPT:
-            inner = _ChainResult(accepts=rule)
+            action_result = _ChainResult(accepts=rule)
         elif action.verb is Verb.DROP:
-            inner = _ChainResult(drops=rule)
+            action_result = _ChainResult(drops=rule)
         elif action.verb is Verb.UNKNOWN:
-            inner = _ChainResult(unknown=(rule, action.target))
-        leaves = action.verb is Verb.RETURN or (action.verb is Verb.GOTO and inner.through)
+            action_result = _ChainResult(unknown=(rule, action.target))
+        # The packet leaves without a verdict on `return`, and after a `goto` whose target gives none.
+        leaves = action.verb is Verb.RETURN or (action.verb is Verb.GOTO and action_result.through)
         result = _ChainResult(
-            result.accepts or inner.accepts,
-            result.drops or inner.drops,
-            result.unknown or inner.unknown,
+            result.accepts or action_result.accepts,
+            result.drops or action_result.drops,
+            result.unknown or action_result.unknown,
             result.through or leaves,
-            result.doubt or inner.doubt or (None if certain else (rule, why)),
-            _uncertain_or(result.untracks, inner.untracks, certain),
+            result.doubt or action_result.doubt or (None if certain else (rule, why)),
+            _uncertain_or(result.untracks, action_result.untracks, certain),
         )
-        return result, certain and not (action.verb is Verb.JUMP and inner.through)
+        # Only a `jump` whose target may give no verdict comes back to the next rule of this chain.
+        return result, certain and not (action.verb is Verb.JUMP and action_result.through)
 
     def _jump(self, rule: FirewallRule, target: str, depth: int) -> _ChainResult:
+        """Returns the result of the chain `target`, to which `rule` jumps; an unknown result if the jump
+        cannot be followed."""
         why = ""
         if target not in self._chains:
             why = f"there is no chain '{target}'"
+        # An entry of None marks a chain that is still being evaluated. `rule` is only a default that is not
+        # None.
         elif self._known.get(target, rule) is None:
             why = f"the chains form a loop at '{target}'"
         elif depth >= _MAX_JUMP_DEPTH:
@@ -325,11 +344,14 @@ NEIGHBOUR_DISCOVERY = "icmpv6"
 """The only ICMPv6 messages considered here are those of neighbour discovery, which are never
 tracked."""
 _NO_PORTS = Ports(-1, -1)
+"""Stands for ports or an ICMPv6 type that a packet does not have: no number in a rule matches it."""
 _HOOKS = {
     Direction.IN: ("ingress", "prerouting", "input"),
     Direction.OUT: ("output", "postrouting", "egress"),
 }
+"""The netfilter hooks that a packet passes, in order."""
 _TABLE_FAMILIES = {4: ("ip", "inet"), 6: ("ip6", "inet")}
+"""The families of the tables that see a packet, by IP version."""
 
 
 class PathStep(NamedTuple):
@@ -352,9 +374,9 @@ def path_steps(ruleset: RuleSet, packet: Packet) -> Iterator[PathStep]:
         if table.dormant:
             continue
         for chain in table.chains.values():
-            stop = _path_step(table, chain, packet) if chain.hook in hooks else None
-            if stop:
-                path.append(stop)
+            path_step = _path_step(table, chain, packet) if chain.hook in hooks else None
+            if path_step:
+                path.append(path_step)
     yield from sorted(path, key=lambda step: (hooks.index(step.chain.hook), step.chain.priority))
 
 
@@ -372,32 +394,35 @@ def _path_step(table: Table, chain: Chain, packet: Packet) -> PathStep | None:
     return PathStep(table, chain, True) if table.family in _TABLE_FAMILIES[packet.family] else None
 
 
-def field_values(packet: Packet, stop: PathStep, untracked: bool | None) -> FieldValues:
+def field_values(packet: Packet, step: PathStep, is_untracked: bool | None) -> FieldValues:
     """Returns the values of the packet's fields as a rule in this chain sees them.
 
-    `untracked` says whether a rule has disabled connection tracking for the packet; None if uncertain."""
+    `is_untracked` says whether a rule has disabled connection tracking for the packet; None if
+    uncertain."""
     incoming = packet.direction is Direction.IN
     state: str | None = None
     ct_direction: str | None = None
-    if stop.table.family in ("netdev", "bridge") or stop.chain.hook in ("ingress", "egress"):
-        # Connection tracking works differently there.
+    if step.table.family in ("netdev", "bridge") or step.chain.hook in ("ingress", "egress"):
+        # Connection tracking works differently in these tables and hooks, so the state stays unknown.
         pass
-    elif untracked:
+    elif is_untracked:
         state = "untracked"
-    elif stop.chain.priority <= CONNTRACK_PRIORITY and stop.chain.hook in ("prerouting", "output"):
+    elif step.chain.priority <= CONNTRACK_PRIORITY and step.chain.hook in ("prerouting", "output"):
         # Not looked up yet: the state is invalid, unless a rule has disabled tracking.
-        state = "invalid" if untracked is False else None
+        state = "invalid" if is_untracked is False else None
     elif packet.protocol == NEIGHBOUR_DISCOVERY:
         state = "untracked"
-    elif untracked is False:
+    elif is_untracked is False:
         state = packet.state.value
+        # In an established connection, either end may have sent the first packet.
         ct_direction = "original" if packet.state is ConnectionState.NEW else None
     interface = packet.interface or None
     ports = packet.source_port, packet.destination_port
     icmp_type = _NO_PORTS
     if packet.protocol == NEIGHBOUR_DISCOVERY:
+        # An ICMPv6 `Packet` keeps its message type in `destination_port`.
         ports, icmp_type = (_NO_PORTS, _NO_PORTS), packet.destination_port
-    knows_interface = stop.table.family != "bridge"
+    knows_interface = step.table.family != "bridge"
     return {
         PacketField.FAMILY: (packet.family, packet.family),
         PacketField.PROTOCOL: (PROTOCOLS[packet.protocol], PROTOCOLS[packet.protocol]),
@@ -409,7 +434,8 @@ def field_values(packet: Packet, stop: PathStep, untracked: bool | None) -> Fiel
         PacketField.IIF: (interface if incoming else "") if knows_interface else None,
         PacketField.OIF: ("" if incoming else interface) if knows_interface else None,
         PacketField.STATE: state,
-        # Rules that rewrite addresses are on the path, too, and make the result uncertain.
+        # The packet is assumed not to be rewritten by NAT. If a NAT rule does match it, that rule has the
+        # action UNKNOWN and so makes the verdict uncertain anyway.
         PacketField.STATUS: "none",
         PacketField.CT_DIRECTION: ct_direction,
         PacketField.CAST: _packet_type(packet),
@@ -420,15 +446,18 @@ def field_values(packet: Packet, stop: PathStep, untracked: bool | None) -> Fiel
 
 
 def _packet_type(packet: Packet) -> str | None:
+    """Returns nft's `pkttype` of an incoming packet; None (unknown) for an outgoing one."""
     if packet.direction is Direction.OUT:
         return None
     return "host" if packet.cast is DestinationKind.UNICAST else packet.cast.value
 
 
 def _source_type(packet: Packet) -> str | None:
+    """Returns the type of the source address according to the routing table; None if unknown."""
     if packet.direction is Direction.OUT or packet.itself:
         return "local"
-    # An IPv6 address without a route has the type unreachable, not unicast.
+    # In IPv6, a sender to which there is no route has the type unreachable, not unicast. So the type is
+    # unknown if no route back leads through this interface.
     return "unicast" if packet.family == 4 or packet.returns is not False else None
 
 

@@ -35,10 +35,11 @@ _RULE_GENERATORS = {
 _FIREWALLD_CHAIN = re.compile(
     r"(?:filter_)?(IN|OUT)_(policy_)?(.+?)(_pre|_log|_deny|_allow|_post|_to_HOST)?"
 )
-"""The chains of a zone or policy; firewalld has `_to_HOST` since 2.5.0."""
+"""Matches the chains of a zone or policy. The groups are: 1 the direction, 2 `policy_` for a policy, 3 the
+name of the zone or policy, 4 the part of it that the chain holds. firewalld has `_to_HOST` since 2.5.0."""
 _RICH_RULE_PRIORITIES = {"_pre": -32768, "_deny": -1}
-"""The priority for a rich rule that takes effect before this part of a zone:
-firewalld.richlanguage(5)."""
+"""The priority that a rich rule needs to take effect before a blocking rule, by the suffix of that rule's
+chain: firewalld.richlanguage(5)."""
 
 
 class Manager(NamedTuple):
@@ -57,14 +58,14 @@ class Manager(NamedTuple):
     """firewalld: the priority that a rich rule needs to come before the blocking one."""
 
 
-def table_of(ruleset: RuleSet, rule: FirewallRule) -> Table | None:
+def table_of(node_rules: RuleSet, rule: FirewallRule) -> Table | None:
     """Returns the table that contains this very rule object. The name is not enough: both backends of
     iptables have a table `ip filter`, and may have the same rule in it."""
     rules = (
-        (table, rule)
-        for table in ruleset.tables
+        (table, candidate)
+        for table in node_rules.tables
         for chain in table.chains.values()
-        for rule in chain.rules
+        for candidate in chain.rules
     )
     return next((table for table, candidate in rules if candidate is rule), None)
 
@@ -76,6 +77,8 @@ def manager_of(table: Table, rule: FirewallRule) -> Manager:
         return Manager(
             table.tool, why_impossible=f"{program} manages this rule and would restore it"
         )
+    # firewalld's normal table is called `firewalld`; those with a suffix only hold rules that drop
+    # everything.
     if table.name.startswith("firewalld_"):
         return Manager(
             "firewalld",
@@ -88,6 +91,9 @@ def manager_of(table: Table, rule: FirewallRule) -> Manager:
         if firewalld:
             return firewalld
     if any(name.startswith(_UFW_CHAINS) for name in table.chains):
+        # ufw checks its `before` chains, the rules of `ufw allow` (`user`), its `after` and `reject`
+        # chains, and last the policy (number 0). So a new rule overrides the later stages, and has to come
+        # first among the user's rules, but cannot override the `before` chains.
         if rule.number == 0 or rule.chain.startswith(("ufw-user", "ufw6-user", "ufw-skip")):
             return Manager("ufw", first=rule.number != 0)
         if rule.chain.startswith(("ufw-reject", "ufw6-reject", "ufw-after", "ufw6-after")):
@@ -103,14 +109,17 @@ def _firewalld_manager(table: Table, rule: FirewallRule) -> Manager | None:
     """Returns how to override a rule of firewalld, or None if the rule is not firewalld's. With its
     iptables backend, the same tables may contain rules of other programs."""
     match = _FIREWALLD_CHAIN.fullmatch(rule.chain)
+    # The chain belongs to a policy, or to a zone; zones only filter incoming packets.
     if match and (match[2] or match[1] == "IN"):
         scope = f"--{'policy' if match[2] else 'zone'}={match[3]}"
         return Manager("firewalld", scope=scope, priority=_RICH_RULE_PRIORITIES.get(match[4], 0))
-    # From 2.0 to 2.4 the target of a zone follows the jump to it, outside the zone's own chains.
+    # In firewalld 2.0 to 2.4, the rule for a zone's target (such as a final reject) is not in the zone's
+    # own chains, but follows the jump to them. So that jump tells the zone.
     if rule.chain == "filter_INPUT_POLICIES":
         return Manager("firewalld", scope=_zone_before(table, rule))
     if rule.chain == "INPUT_POLICIES":
-        # With iptables, the chains of zones and policies look alike: firewalld has to be asked.
+        # With the iptables backend, the chains of zones and policies look alike. So `scope` stays empty,
+        # and the caller of `accept_rules` has to get the zone from firewalld.
         return Manager("firewalld")
     is_final_reject = rule.chain in ("filter_INPUT", "INPUT") and "reject" in rule.text.lower()
     if is_final_reject or rule.number == 0:
@@ -131,6 +140,7 @@ def _zone_before(table: Table, rule: FirewallRule) -> str:
         match = isinstance(earlier.action, Action) and _FIREWALLD_CHAIN.fullmatch(
             earlier.action.target
         )
+        # A chain without `policy_` (group 2) belongs to the zone in group 3.
         if match and not match[2]:
             scope = f"--zone={match[3]}"
     return scope
@@ -150,12 +160,15 @@ class Zone(NamedTuple):
 
     name: str
     target: str = "default"
+    """What the zone does with packets that none of its entries accepts."""
     interfaces: tuple[str, ...] = ()
     sources: tuple[str, ...] = ()
     services: tuple[str, ...] = ()
     ports: tuple[str, ...] = ()
     rich: tuple[str, ...] = ()
+    """The zone's rich rules."""
     default: bool = False
+    """Whether this is the default zone."""
 
 
 def parse_zones(text: str, default: str = "") -> tuple[Zone, ...]:
@@ -167,8 +180,8 @@ def parse_zones(text: str, default: str = "") -> tuple[Zone, ...]:
     in_rich = False
     for line in text.split("\n"):
         if line and not line[0].isspace():
-            name, _, marks = line.partition(" ")
-            parsed.append(Zone(name, default=name == default or "default" in marks))
+            name, _, zone_flags = line.partition(" ")
+            parsed.append(Zone(name, default=name == default or "default" in zone_flags))
         elif parsed:
             key, _, value = line.strip().partition(":")
             if in_rich and line.strip().startswith("rule "):
@@ -219,6 +232,7 @@ FIREWALLD_SERVICE = "high-availability"
 """firewalld's service for the ports of a cluster."""
 SERVICE_PORTS = frozenset(service.port for service in SERVICES)
 _PORTS = re.compile(r"(?<![\d.])(\d{2,5})(?:-(\d{2,5}))?(?![\d.])")
+"""Matches a port or a range of ports, but no part of an IPv4 address."""
 
 
 class ZoneDifference(NamedTuple):
@@ -237,7 +251,8 @@ class ZoneDifference(NamedTuple):
 
 
 def link_ports(corosync: Corosync) -> set[int]:
-    """Returns the ports that corosync's links may use."""
+    """Returns the ports that corosync's links may use, or the default port if there are no links. The udp
+    transport also uses the port below a link's own."""
     return {port for link in corosync.links for port in (link.port, link.port - 1)} or {5405}
 
 
@@ -310,6 +325,7 @@ class PeerFlow(NamedTuple):
     """`low` and `high` are the first and last destination port."""
 
     def ports(self, separator: str) -> str:
+        """Returns the port, or the range of ports with the `separator` that a tool expects."""
         return f"{self.low}" if self.low == self.high else f"{self.low}{separator}{self.high}"
 
 
@@ -317,7 +333,9 @@ class BlockingChain(NamedTuple):
     """The base chain in which packets are blocked, with the manager of its rules."""
 
     keeper: Manager
+    """The manager of the rule that blocks."""
     table: str
+    """The name of the table with its family, e.g. `inet filter`."""
     chain: str
     """The base chain; a rule at its head takes precedence."""
 
@@ -327,11 +345,14 @@ class AcceptRule(NamedTuple):
     is no `undo` for it; `tag`, the rule's comment, identifies the rule."""
 
     place: BlockingChain
+    """The chain that gets the rule."""
     rule: Argv
     """The words of the rule, without its comment if that is `tag`."""
     tag: str
     do: Argv = ()
+    """The command that adds the rule."""
     undo: Argv = ()
+    """The command that removes the rule."""
     done: Argv = ()
     """A command that exits with 0 if the rule exists; empty if the tool has no such command."""
     permanent: bool = False
@@ -341,18 +362,19 @@ class AcceptRule(NamedTuple):
 
 
 def blocking_chains(
-    ruleset: RuleSet, packet: Packet
+    node_rules: RuleSet, packet: Packet
 ) -> Iterator[tuple[BlockingChain, FirewallRule]]:
     """Yields every base chain that blocks the packet, with the blocking rule. Each of these chains needs an
-    accepting rule. A packet that can be a reply must also be accepted as a reply."""
+    accepting rule. A packet that can be a reply (`Packet.replies`) is checked in both states, as connection
+    tracking may see it as new or as established."""
     states = (
         (ConnectionState.NEW, ConnectionState.ESTABLISHED) if packet.replies else (packet.state,)
     )
     for state in states:
-        for stop, verdict in chain_verdicts(ruleset, packet._replace(state=state)):
+        for step, verdict in chain_verdicts(node_rules, packet._replace(state=state)):
             if isinstance(verdict, Blocked):
-                manager = manager_of(stop.table, verdict.rule)
-                yield BlockingChain(manager, stop.table.label, stop.chain.name), verdict.rule
+                manager = manager_of(step.table, verdict.rule)
+                yield BlockingChain(manager, step.table.label, step.chain.name), verdict.rule
 
 
 def group_flows(packets: Iterable[Packet]) -> tuple[PeerFlow, ...]:
@@ -409,16 +431,16 @@ def _ufw_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:
     )
     rule: Argv = ("allow", flow.direction.value, *interface_words, "proto", flow.protocol)
     rule = (*rule, *ends, "port", flow.ports(":"))
-    before = ("prepend",) if place.keeper.first else ()
-    do = ("ufw", *before, *rule, "comment", tag)
+    position_words = ("prepend",) if place.keeper.first else ()
+    do = ("ufw", *position_words, *rule, "comment", tag)
     return AcceptRule(place, rule, tag, do, ("ufw", "delete", *rule), permanent=True)
 
 
 def _firewalld_rules(
     flow: PeerFlow, place: BlockingChain, scope: str, tag: str
 ) -> Iterator[AcceptRule]:
-    """Yields the rich rule for the permanent and for the runtime configuration. Both are set, because a
-    reload would drop temporary rules of other services.
+    """Yields the rich rule for the permanent and for the runtime configuration. The runtime rule is added
+    directly, because reloading the permanent configuration would drop temporary rules of other services.
 
     Yields nothing for outgoing packets in a zone: these need a policy, as zones only filter incoming
     packets."""
@@ -431,12 +453,12 @@ def _firewalld_rules(
         f' {"source" if incoming else "destination"} address="{flow.peer}"'
         f' port port="{flow.ports("-")}" protocol="{flow.protocol}" accept'
     )
-    for permanent in (("--permanent",), ()):
-        command = ("firewall-cmd", *permanent, scope)
+    for permanent_option in (("--permanent",), ()):
+        command = ("firewall-cmd", *permanent_option, scope)
         add, remove, query = (
             (*command, f"--{verb}-rich-rule={rule}") for verb in ("add", "remove", "query")
         )
-        yield AcceptRule(place, (rule,), tag, add, remove, query, bool(permanent), scope)
+        yield AcceptRule(place, (rule,), tag, add, remove, query, bool(permanent_option), scope)
 
 
 def _nft_rule_words(flow: PeerFlow) -> Argv:
@@ -480,6 +502,7 @@ def creates_chain(text: str, table: str, chain: str) -> bool:
     filter`."""
     family, _, name = table.partition(" ")
     text = _STRING_OR_COMMENT.sub("", text)
+    # `ip` is nft's default family, so a file may omit it.
     family_pattern = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
     for match in re.finditer(rf"\btable\s+{family_pattern}{re.escape(name)}\s*\{{", text):
         if re.search(rf"\bchain\s+{re.escape(chain)}\s*\{{", _block(text, match.end())):
@@ -521,8 +544,8 @@ def add_nft_rules(text: str, rules: Iterable[AcceptRule]) -> str:
 
 
 def add_iptables_rules(text: str, rules: Iterable[AcceptRule]) -> str:
-    """Adds rules to a file for iptables-restore: at the head of their chain, after the table's
-    other content."""
+    """Adds rules to a file for iptables-restore. Each is an `-I` line just before the table's COMMIT, so it
+    is loaded last and ends up at the head of its chain."""
     lines = text.split("\n")
     for accept_rule in rules:
         table = accept_rule.place.table.partition(" ")[2]
@@ -560,7 +583,9 @@ def has_ufw_rule(texts: list[str], flow: PeerFlow) -> bool:
         line for text in texts for line in text.splitlines() if line.startswith(_UFW_RULE_PREFIX)
     )
     return any(
-        line.removeprefix(_UFW_RULE_PREFIX).split()[1:7] == _ufw_fields(flow) for line in lines
+        # The first word of a stored rule is its action; the next six are those of `_ufw_fields`.
+        line.removeprefix(_UFW_RULE_PREFIX).split()[1:7] == _ufw_fields(flow)
+        for line in lines
     )
 
 

@@ -35,6 +35,7 @@ PRIORITIES = {
     "security": 50,
     "srcnat": 100,
 }
+"""The numbers behind nft's names for chain priorities."""
 
 
 def read(text: str) -> RuleSet:
@@ -44,7 +45,8 @@ def read(text: str) -> RuleSet:
     try:
         content = json.loads(text) if text.strip() else {"nftables": []}
     except (ValueError, RecursionError) as error:
-        # nft 1.0.6 stops halfway if a table is dormant.
+        # This also happens without damage to the text: nft 1.0.6 stops its output halfway if a table is
+        # dormant.
         return RuleSet(blind=(f"{_UNREADABLE}: {error}",))
     objects = content.get("nftables") if isinstance(content, dict) else None
     if not isinstance(objects, list):
@@ -56,10 +58,12 @@ class _RuleSetBuilder:
     """Groups nft's flat list of JSON objects by table and chain, and builds the rule set from them."""
 
     def __init__(self, objects: list[Any]) -> None:
+        # Tables are keyed by (family, table); a chain or set by (family, table, its name).
         self._tables: dict[tuple[str, str], dict[str, Any]] = {}
         self._chains: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
         self._rules: dict[tuple[str, str, str], list[dict[str, Any]]] = {}
         self._sets: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
+        # The sets to which rules add elements.
         self._written: set[tuple[str, str, str]] = set()
         for item in objects:
             if isinstance(item, dict) and len(item) == 1:
@@ -101,7 +105,8 @@ class _RuleSetBuilder:
         return Table(family, name, chains, dormant="dormant" in _strings(table_body.get("flags")))
 
     def _set_uncertainty(self, key: tuple[str, str, str], body: dict[str, Any]) -> str:
-        """Returns why the set may have other elements than those listed, or an empty string."""
+        """Returns why the set may have other elements than those listed, or an empty string. `key` is the
+        family, table and name of the set."""
         if key in self._written:
             return f"rules add elements to the set '{key[2]}'"
         if "timeout" in body or {"timeout", "dynamic"} & set(_strings(body.get("flags"))):
@@ -109,6 +114,8 @@ class _RuleSetBuilder:
         return ""
 
     def _chain(self, key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets) -> Chain:
+        """Builds a chain; one without a hook is only jumped to. `key` is the family, table and name of the
+        chain."""
         rules = tuple(_parse_rule(key, rule_body, sets) for rule_body in self._rules.get(key, ()))
         hook, priority = body.get("hook"), body.get("prio")
         if not isinstance(hook, str):
@@ -116,9 +123,9 @@ class _RuleSetBuilder:
         if isinstance(priority, str):
             priority = PRIORITIES.get(priority, 0)
         policy = Verb.DROP if body.get("policy") == "drop" else Verb.ACCEPT
-        number = priority if isinstance(priority, int) else 0
+        priority_number = priority if isinstance(priority, int) else 0
         devices = tuple(_strings(body.get("dev")))
-        return Chain(key[2], rules, hook, number, policy, str(body.get("type")), devices)
+        return Chain(key[2], rules, hook, priority_number, policy, str(body.get("type")), devices)
 
 
 def _parse_rule(key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets) -> FirewallRule:
@@ -184,6 +191,7 @@ _IGNORED_STATEMENTS = frozenset(
         "reset",
     )
 )
+"""Statements that neither decide about the packet nor affect later conditions."""
 _UNCERTAIN_ACTIONS = {
     "queue": "it leaves the decision to a program",
     "tproxy": "it is redirected to a local port",
@@ -237,9 +245,10 @@ def parse_statements(expressions: Any, sets: NamedSets) -> ParsedStatements:
     """Parses the statements of a rule, up to the first one that gives a verdict."""
     tests: list[RuleCondition] = []
     untrack = False
+    # If there is no list, the placeholder takes the path for an unreadable statement.
     for statement in expressions if isinstance(expressions, list) else ["not a list"]:
         if not isinstance(statement, dict) or len(statement) != 1:
-            # For example a chain without a name, for which nft has no JSON and prints text.
+            # For example a jump to a chain without a name, for which nft has no JSON and prints text.
             return ParsedStatements(
                 tuple(tests), _unknown_action("hadoctor cannot evaluate a statement in it"), untrack
             )
@@ -290,6 +299,8 @@ def _parse_action(kind: str, body: Any) -> Action:
 
 
 def _is_target(body: Any) -> bool:
+    """Returns whether an `xt` statement, which stands for an iptables extension, is a target rather than a
+    match."""
     return not (isinstance(body, dict) and body.get("type") == "match")
 
 
@@ -327,33 +338,35 @@ def _parse_verdict_map(
     map cannot be evaluated."""
     if not isinstance(body, dict):
         return (), _unknown_action("hadoctor cannot evaluate its verdict map")
-    left = parse_left_side(body.get("key"))
+    left_side = parse_left_side(body.get("key"))
     data = body.get("data")
     items: Any = data.get("set") if isinstance(data, dict) else None
     uncertainty = ""
     if isinstance(data, str):
+        # The map is given by name, as `@name`.
         named = sets.get(data[1:])
         items, uncertainty = (named.elements, named.doubt) if named else (None, "")
     if items is None or not isinstance(items, list | tuple):
-        return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
-    if left.why:
-        return left.needs, _unknown_action(left.why)
-    family = family_of(left)
+        return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+    if left_side.why:
+        return left_side.needs, _unknown_action(left_side.why)
+    family = family_of(left_side)
     entries = []
     otherwise = None
     for item in items:
         entry = _parse_map_entry(item)
         if entry is None:
-            return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+            return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
         value, action = entry
+        # The key `*` is the catch-all entry of the map.
         if value == "*":
             otherwise = action
             continue
-        key = parse_element(value, left.fields, family)
+        key = parse_element(value, left_side.fields, family)
         if key is None:
-            return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+            return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
         entries.append((key, action))
-    return left.needs, VerdictMap(left.fields, tuple(entries), otherwise, uncertainty)
+    return left_side.needs, VerdictMap(left_side.fields, tuple(entries), otherwise, uncertainty)
 
 
 def _parse_map_entry(item: Any) -> tuple[Any, Action] | None:
@@ -400,9 +413,9 @@ def _format_statement(statement: Any) -> str:
         return "counter"
     if kind == "reject" and isinstance(body, dict):
         how = f"{body.get('type')} {body.get('expr', '')}".rstrip()
-        # nft omits the default.
-        plain = "type" not in body or how == "icmpx port-unreachable"
-        return "reject" if plain else f"reject with {how}"
+        # nft prints only `reject` for the default kind of rejection.
+        is_default = "type" not in body or how == "icmpx port-unreachable"
+        return "reject" if is_default else f"reject with {how}"
     if kind == "log" and isinstance(body, dict):
         return f'log prefix "{body["prefix"]}"' if "prefix" in body else "log"
     if kind == "limit" and isinstance(body, dict):
@@ -427,6 +440,7 @@ def _format_match(body: dict[str, Any]) -> str:
     left = body.get("left")
     right = _quote_names(body.get("right")) if _is_interface(left) else body.get("right")
     masked = isinstance(left, dict) and "&" in left
+    # nft omits `==`, except after a bit mask.
     sign = "== " if masked and not sign else sign
     if isinstance(right, list):
         return f"{_format_value(left)} {sign}{','.join(_format_value(item) for item in right)}"
@@ -442,6 +456,8 @@ def _is_interface(left: Any) -> bool:
 
 
 def _quote_names(right: Any) -> Any:
+    """Returns the right side of a match with its interface names in quotes. Names of sets (`@name`) and the
+    catch-all `*` stay as they are; in a map, only the keys are quoted."""
     if isinstance(right, str):
         return right if right.startswith("@") or right == "*" else f'"{right}"'
     items = right.get("set") if isinstance(right, dict) else None
@@ -485,13 +501,15 @@ def _format_value(value: Any, depth: int = 0) -> str:
 def _format_object(kind: str, body: dict[str, Any], depth: int) -> str:
     if kind == "meta":
         key = str(body.get("key"))
-        plain = key.startswith(("iif", "oif", "sk"))
-        return key if plain else f"meta {key}"
+        # nft prints these keys (iifname, skuid …) without the word `meta`.
+        is_unqualified = key.startswith(("iif", "oif", "sk"))
+        return key if is_unqualified else f"meta {key}"
     if kind == "payload":
         return (
             f"{body.get('protocol', '@' + str(body.get('base')))} {body.get('field', '')}".strip()
         )
     if kind == "ct":
+        # Gives e.g. `ct state` or `ct original saddr`.
         return " ".join(str(body[key]) for key in ("dir", "key") if key in body).join(("ct ", ""))
     if kind == "fib":
         flags = body.get("flags")

@@ -22,6 +22,8 @@ from hadoctor.model.firewall.ruleset import (
 # Matches and maps in nft's JSON: the right side, sets and operators.
 
 _FAMILIES = {"ipv4": 4, "ipv6": 6, "ip": 4, "ip6": 6, "arp": 0, "vlan": 0, "8021q": 0, "8021ad": 0}
+"""The IP version for each value of `meta nfproto` and `meta protocol`; 0, which no packet has, for
+protocols other than IP."""
 _ADDRESS_FIELDS = (PacketField.SADDR, PacketField.DADDR)
 _NAME_FIELDS = (
     PacketField.IIF,
@@ -39,13 +41,16 @@ _FIELD_KEYWORDS = {
     PacketField.STATE: {"new", "established", "related", "invalid", "untracked"},
 }
 _MAX_VALUE = (1 << 128) - 1
+"""The largest value of any field, which is the last IPv6 address."""
 
 
 class NamedSet(NamedTuple):
     """A set or map of a table, with the reason why it may have other elements than those listed, if any."""
 
     elements: tuple[Any, ...]
+    """The elements, as in nft's JSON."""
     doubt: str = ""
+    """Why the set may have other elements than those listed; empty if it cannot."""
 
 
 class NamedSets:
@@ -60,6 +65,7 @@ class NamedSets:
         return self._sets.get(name)
 
     def pool(self, name: str, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
+        """Returns the named set, parsed as values of `fields`; None if it is missing or cannot be read."""
         key = name, fields, family
         if key not in self._read:
             named = self._sets.get(name)
@@ -73,6 +79,7 @@ def family_of(left: LeftSide) -> int:
         if isinstance(precondition, FieldCondition) and precondition.fields == (
             PacketField.FAMILY,
         ):
+            # A precondition on the family accepts only one version, so testing it with 4 tells which.
             return 4 if precondition.holds({PacketField.FAMILY: (4, 4)}) else 6
     return 4
 
@@ -92,8 +99,12 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
         named = sets.get(right[1:])
         values = sets.pool(right[1:], left.fields, family)
         if named is not None and named.doubt:
-            unsure = negated or any(map(_is_metered, named.elements))
-            listed = None if values is None or unsure else FieldCondition(left.fields, values)
+            # The set may have further elements, so only a hit among the listed ones is certain, and only if
+            # the match is not negated and the element has no limit of its own.
+            hit_is_uncertain = negated or any(map(_is_metered, named.elements))
+            listed = (
+                None if values is None or hit_is_uncertain else FieldCondition(left.fields, values)
+            )
             return [*tests, UncertainCondition(named.doubt, listed)]
     elif op in ("<", ">", "<=", ">="):
         values = _comparison_range(op, right, left.fields, family)
@@ -124,7 +135,8 @@ def _parse_right_side(
         return parse_elements(right["set"], fields, family)
     flags = right.get("|") if isinstance(right, dict) else right
     if isinstance(flags, list):
-        # Flags match if any is set. With == exactly these would have to be set.
+        # With the operator `in`, a list of flags matches if any of them is set, like a set of values. With
+        # `==` exactly these flags would have to be set, which is not evaluated.
         return parse_elements(flags, fields, family) if op != "==" else None
     return parse_elements([right], fields, family)
 
@@ -164,6 +176,7 @@ def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> El
     parts = item.get("concat") if isinstance(item, dict) else None
     if not isinstance(parts, list):
         parts = [item]
+    # A single catch-all stands for all fields of a concatenation.
     if parts == ["*"] and len(fields) > 1:
         parts = ["*"] * len(fields)
     if len(parts) != len(fields):
@@ -178,6 +191,7 @@ def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> El
 def parse_component(item: Any, field: PacketField, family: int) -> Component | None:
     """Parses one value in the notation of `field`, or returns None if it cannot be read."""
     if field is PacketField.RETURN:
+        # nft's JSON writes `exists` and `missing` after a `fib` lookup as true and false.
         return {False: "missing", True: "found"}.get(item) if isinstance(item, bool) else None
     if field in _FIELD_KEYWORDS:
         return item if isinstance(item, str) and item in _FIELD_KEYWORDS[field] else None
@@ -197,7 +211,8 @@ def _parse_name(item: Any, field: PacketField) -> str | None:
     if field is PacketField.CAST:
         return _PACKET_TYPE_ALIASES.get(item, item)
     if field in (PacketField.IIF, PacketField.OIF):
-        # A star that is part of the name is escaped.
+        # A backslash escapes a star that is part of the name. `NameSet` would take that star for a
+        # wildcard, so such a name counts as unreadable.
         return None if "\\" in item else item
     return item
 
@@ -236,6 +251,7 @@ class LeftSide(NamedTuple):
 
     fields: tuple[PacketField, ...]
     needs: tuple[RuleCondition, ...] = ()
+    """The preconditions: the match only applies to packets that fulfil them."""
     why: str = ""
     """Why the match cannot be evaluated from the packet's headers; `fields` is then empty."""
 
@@ -278,7 +294,8 @@ def parse_left_side(left: Any) -> LeftSide:
     if kind == "concat" and isinstance(body, list):
         return _parse_concat(body)
     if kind == "&" and isinstance(body, list) and body:
-        # Single bits of a field. Whether the packet has this field at all is still known.
+        # The match masks single bits of a field, which is not evaluated. The field's preconditions are
+        # kept: a packet that lacks the field certainly does not match.
         operand = parse_left_side(body[0]) if not _is_bitmask(body[0]) else LeftSide(())
         return LeftSide((), operand.needs, operand.why or "it checks single bits of a field")
     if not isinstance(body, dict):
@@ -332,6 +349,7 @@ def _parse_payload(protocol: str, name: str) -> LeftSide:
     elif protocol in PROTOCOLS:
         preconditions = (protocol_condition(PROTOCOLS[protocol]),)
     field = _PAYLOAD_FIELDS.get((protocol, name))
+    # `th` is the transport header of any protocol, so it has ports but no precondition.
     if field is None and name in ("sport", "dport") and (preconditions or protocol == "th"):
         field = PacketField.SPORT if name == "sport" else PacketField.DPORT
     if field is None:
@@ -350,6 +368,8 @@ def _parse_ct(key: str, direction: object) -> LeftSide:
 
 
 def _parse_fib(result: str, flags: object) -> LeftSide:
+    """Parses a `fib` lookup in the routing table. Only the type of an address and the reverse path check
+    (`fib saddr . iif oif`) can be evaluated."""
     flag_list = [flags] if isinstance(flags, str) else flags if isinstance(flags, list) else []
     names = {flag for flag in flag_list if isinstance(flag, str)}
     if result == "type" and "daddr" in names:

@@ -35,6 +35,7 @@ class FirewallObstacle(NamedTuple):
     """A rule that blocks, or may block, packets of the cluster to one port in one direction."""
 
     standing: Passage
+    """Whether the packets are blocked, pass only as replies, or have an unknown verdict."""
     what: str
     """A description of the packets for messages, e.g. `udp/5405 from 10.0.0.2 and 1 more`."""
     place: str
@@ -46,7 +47,9 @@ class FirewallObstacle(NamedTuple):
     service: str = ""
     """The sender's service: pcsd, qnetd, `link 0`."""
     packets: tuple[Packet, ...] = ()
+    """The packets that the obstacle affects."""
     rule: FirewallRule | None = None
+    """The decisive rule; None if the verdict is unknown because rules could not be read."""
 
 
 def obstacles(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[FirewallObstacle]:
@@ -74,9 +77,13 @@ def obstacles_for(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Firewa
 
 def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
     first = judgements[0]
-    packets = [judgement.packet for judgement in judgements]
-    others = dict.fromkeys(ITSELF if packet.itself else str(packet.other) for packet in packets)
-    peers = next(iter(others)) + (f" and {len(others) - 1} more" if len(others) > 1 else "")
+    affected = [judgement.packet for judgement in judgements]
+    peer_names = dict.fromkeys(
+        ITSELF if packet.itself else str(packet.other) for packet in affected
+    )
+    peers = next(iter(peer_names)) + (
+        f" and {len(peer_names) - 1} more" if len(peer_names) > 1 else ""
+    )
     rule = first.verdict.rule
     return FirewallObstacle(
         first.standing,
@@ -85,7 +92,7 @@ def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
         rule.text if rule is not None else "",
         first.verdict.why if isinstance(first.verdict, Undecided) else "",
         first.packet.service,
-        tuple(packets),
+        tuple(affected),
         rule,
     )
 
@@ -107,6 +114,7 @@ def exposed_ports(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[
     seen: set[tuple[str, int, str]] = set()
     for packet, allowed in accepted_from_anywhere(ruleset, packets(corosync, host)):
         rule = allowed.rule
+        # Skips the absence of any rule, policies (number 0), and rules without conditions.
         if rule is None or not rule.number or not rule.tests:
             continue
         key = (rule.place, rule.number, packet.protocol_and_port)
@@ -116,9 +124,10 @@ def exposed_ports(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[
 
 
 def _named_ports(text: str, packet: Packet) -> set[str]:
-    """Returns a set with the packet's destination port if the rule's text names it, otherwise an empty set.
-    A rule for all ports has another purpose."""
+    """Returns a set with the packet's destination port if the rule's text names it, alone or in a range;
+    otherwise an empty set. A rule that names no port was not written to open this one."""
     wanted = packet.destination_port.low
+    # Finds ports and ranges of ports, but no parts of IPv4 addresses.
     for low, high in re.findall(r"(?<![\d.])(\d{2,5})(?:[:-](\d{2,5}))?(?![\d.])", text):
         if int(low) <= wanted <= int(high or low):
             return {str(packet.destination_port)}
@@ -148,6 +157,7 @@ class Judgement(NamedTuple):
 
     packet: Packet
     standing: Passage
+    """Whether the packet gets through."""
     verdict: Verdict
     """The decisive verdict, usually the verdict on the packet as the first of its connection."""
     reply: Verdict | None = None
@@ -156,27 +166,36 @@ class Judgement(NamedTuple):
 
 def judge(ruleset: RuleSet, packet: Packet) -> Judgement:
     """Returns whether the packet gets through, either as the first of a connection or as a reply."""
-    new = verdict(ruleset, packet._replace(state=ConnectionState.NEW))
+    new_verdict = verdict(ruleset, packet._replace(state=ConnectionState.NEW))
     if not packet.replies:
-        return Judgement(packet, _passage_of(new), new)
+        return Judgement(packet, _passage_of(new_verdict), new_verdict)
     opposite = reverse(packet)
     is_untracked = untracked(ruleset, opposite)
     if is_untracked:
         # There are no replies to an untracked packet.
-        return Judgement(packet, _passage_of(new), new)
+        return Judgement(packet, _passage_of(new_verdict), new_verdict)
     reply = verdict(ruleset, packet._replace(state=ConnectionState.ESTABLISHED))
     if not isinstance(reply, Allowed):
-        # Both ends send, so sooner or later the packet counts as a reply.
-        decided = new if isinstance(reply, Blocked) and isinstance(new, Blocked) else reply
+        # Both ends keep sending, so sooner or later the packet counts as a reply, and then it is not
+        # accepted. If it is blocked in both states, the rule that blocks it as a new packet is named.
+        decided = (
+            new_verdict
+            if isinstance(reply, Blocked) and isinstance(new_verdict, Blocked)
+            else reply
+        )
         return Judgement(packet, _passage_of(decided), decided, reply)
-    if not isinstance(new, Blocked):
-        return Judgement(packet, _passage_of(new), new, reply)
+    if not isinstance(new_verdict, Blocked):
+        return Judgement(packet, _passage_of(new_verdict), new_verdict, reply)
+    # The packet passes only as a reply. It becomes one only if the packet in the opposite direction passes
+    # as a new one and is tracked.
     opposite_verdict = verdict(ruleset, opposite)
     if is_untracked is None and not isinstance(opposite_verdict, Blocked):
-        opposite_verdict = Undecided(new.rule, "it is uncertain whether the connection is tracked")
+        opposite_verdict = Undecided(
+            new_verdict.rule, "it is uncertain whether the connection is tracked"
+        )
     if isinstance(opposite_verdict, Allowed):
-        return Judgement(packet, Passage.ONLY_AS_REPLY, new, reply)
-    decided = new if isinstance(opposite_verdict, Blocked) else opposite_verdict
+        return Judgement(packet, Passage.ONLY_AS_REPLY, new_verdict, reply)
+    decided = new_verdict if isinstance(opposite_verdict, Blocked) else opposite_verdict
     return Judgement(packet, _passage_of(decided), decided, reply)
 
 
@@ -196,7 +215,7 @@ accepts everybody."""
 
 
 def accepted_from_anywhere(
-    ruleset: RuleSet, packets: Iterable[Packet]
+    ruleset: RuleSet, cluster_packets: Iterable[Packet]
 ) -> Iterator[tuple[Packet, Allowed]]:
     """Yields the packets that would be accepted from anywhere, each with the verdict that accepts it, once
     per port and interface.
@@ -204,14 +223,14 @@ def accepted_from_anywhere(
     The packets come in through the link's interface, or an unknown one. A route back to the outside sender
     is assumed: the default route is such a route, and reverse path filters accept it."""
     seen: set[Packet] = set()
-    for packet in packets:
+    for packet in cluster_packets:
         if packet.direction is not Direction.IN or packet.itself:
             continue
-        stranger = next(
-            stranger for stranger in OUTSIDE_ADDRESSES if stranger.family == packet.family
+        outside_address = next(
+            candidate for candidate in OUTSIDE_ADDRESSES if candidate.family == packet.family
         )
         probe = packet._replace(
-            source=stranger,
+            source=outside_address,
             state=ConnectionState.NEW,
             returns=True,
             replies=False,
@@ -223,12 +242,13 @@ def accepted_from_anywhere(
         seen.add(probe)
         outcome = verdict(ruleset, probe)
         if isinstance(outcome, Allowed):
-            yield packet._replace(source=stranger, peer=""), outcome
+            yield packet._replace(source=outside_address, peer=""), outcome
 
 
 # Packets that pass now but will be blocked after the next reboot.
 
 _RESTRICTION_RANK = {Passage.OPEN: 0, Passage.ONLY_AS_REPLY: 1, Passage.BLOCKED: 2}
+"""How strongly a firewall restricts a packet; higher is stricter."""
 
 
 def obstacles_after_reboot(
@@ -240,6 +260,8 @@ def obstacles_after_reboot(
     for obstacle in obstacles_for(
         at_boot, (*packets(corosync, host), *qnetd_packets(corosync, host))
     ):
+        # UNKNOWN has no rank. The defaults -1 here and 9 below make the comparison false if either verdict
+        # is unknown.
         rank = _RESTRICTION_RANK.get(obstacle.standing, -1)
         worsened = [
             packet

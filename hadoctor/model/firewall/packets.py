@@ -69,6 +69,7 @@ class Packet(NamedTuple):
     """The incoming or outgoing interface; empty if unknown."""
     state: ConnectionState = ConnectionState.NEW
     cast: DestinationKind = DestinationKind.UNICAST
+    """Whether the destination is a single host, a multicast group or a broadcast address."""
     returns: bool | None = None
     """For an incoming packet: whether the route back to its sender uses the same interface."""
     replies: bool = False
@@ -106,11 +107,11 @@ class Packet(NamedTuple):
         )
 
 
-def _format_endpoint(address: Literal, ports: Ports) -> str:
+def _format_endpoint(ip_address: Literal, ports: Ports) -> str:
     """Formats an address with its port; an unknown port is left out."""
     if ports.low != ports.high:
-        return str(address)
-    return f"{address}:{ports}" if address.family == 4 else f"[{address}]:{ports}"
+        return str(ip_address)
+    return f"{ip_address}:{ports}" if ip_address.family == 4 else f"[{ip_address}]:{ports}"
 
 
 def reverse(packet: Packet) -> Packet:
@@ -141,6 +142,7 @@ def reverse(packet: Packet) -> Packet:
 
 LOOPBACK = "lo"
 ITSELF = "itself"
+"""The name of the peer, in messages, for packets that a node sends to itself."""
 
 
 class Host(NamedTuple):
@@ -184,6 +186,7 @@ def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
             if group and group.family == connection.own.family:
                 traffic += _group_packets(link, connection, group, service)
         if connections and corosync.transport != "knet":
+            # udpu and udp also send to the node itself, over the loopback interface (see above).
             local = connections[0].own
             traffic += _unicast_packets(
                 corosync, link, PeerConnection(local, local, LOOPBACK, True, ITSELF), service
@@ -194,19 +197,20 @@ def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
 def link_connections(link: Link, host: Host) -> Iterator[PeerConnection]:
     """Yields the link's connection to each peer. Peers with an unknown address (unresolved names) are left
     out."""
-    local = [
+    # A list with this node's own address on the link; empty if it has none.
+    local_addresses = [
         _resolve(member.address, host)
         for member in link.members
         if member.node.position == host.node.position
     ]
-    if not local or local[0] is None:
+    if not local_addresses or local_addresses[0] is None:
         return
     for member in link.members:
         peer = _resolve(member.address, host)
         if member.node.position == host.node.position or peer is None:
             continue
-        if peer.family == local[0].family and peer != local[0]:
-            yield connection_to(host, local[0], peer, member.node.label)
+        if peer.family == local_addresses[0].family and peer != local_addresses[0]:
+            yield connection_to(host, local_addresses[0], peer, member.node.label)
 
 
 def connection_to(host: Host, local: Literal, peer: Literal, label: str) -> PeerConnection:
@@ -271,6 +275,8 @@ def packet_pair(
 def _unicast_packets(
     corosync: Corosync, link: Link, connection: PeerConnection, service: str
 ) -> Iterator[Packet]:
+    """Yields the packets between this node and one peer on a link, with the ports that the transport uses
+    (see above)."""
     link_port = single_port(link.port)
     if corosync.transport == "knet":
         entry = link.keys.get("knet_transport")
@@ -282,6 +288,7 @@ def _unicast_packets(
         yield from packet_pair(connection, "udp", link_port, link_port, f"token of {service}")
         yield from packet_pair(connection, "udp", EPHEMERAL, link_port, f"messages of {service}")
     elif link.port > 1:
+        # The udp transport sends from the port below the link's, so that one must be a valid port too.
         yield from packet_pair(
             connection, "udp", single_port(link.port - 1), link_port, f"token of {service}"
         )
@@ -307,7 +314,8 @@ def _group_packets(
         single_port(link.port),
         f"messages of {service}",
     ):
-        # Sent to the group, the packet is the same for every peer.
+        # An outgoing packet goes to the group rather than to one peer. Without the peer's name it is equal
+        # for all peers, so that `packets` keeps it only once.
         peer = packet.peer if packet.direction is Direction.IN else ""
         yield packet._replace(destination=group, cast=kind, peer=peer)
 
@@ -360,8 +368,8 @@ def service_packets(
 
 
 def first_link_connections(corosync: Corosync, host: Host) -> tuple[PeerConnection, ...]:
-    """Returns the connection to each peer on the lowest link. Services use these addresses unless names
-    resolve differently."""
+    """Returns the connection to each peer on the lowest link that the two nodes share. Services such as
+    pcsd are assumed to use these addresses; that is wrong only if the node names resolve to others."""
     by_peer: dict[str, PeerConnection] = {}
     for link in corosync.links:
         for connection in link_connections(link, host):
@@ -401,8 +409,8 @@ def qnetd_packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
 
 def _local_address(host: Host, peer: Literal) -> Literal | None:
     """Returns the local address with a known route to the peer, or else the first one that may reach it."""
-    for local, other in host.returns:
-        if other == peer:
+    for local, routed_peer in host.returns:
+        if routed_peer == peer:
             return local
     return next((local for local in host.interfaces if _may_reach(local, peer)), None)
 

@@ -49,7 +49,8 @@ class PacketField(Enum):
 
 
 FieldValues = Mapping[PacketField, tuple[int, int] | str | None]
-"""A packet's values for the fields; None if unknown."""
+"""A packet's value for each field: a name, or the lowest and highest number that it may have; None if
+unknown."""
 
 
 class FieldCondition(NamedTuple):
@@ -58,15 +59,18 @@ class FieldCondition(NamedTuple):
 
     fields: tuple[PacketField, ...]
     pool: ValueSet
+    """The values that the rule lists."""
     negated: bool = False
 
     def holds(self, values: FieldValues) -> bool | None:
+        """Returns whether the condition holds for a packet; None if uncertain."""
         if isinstance(self.pool, TupleSet):
             matches = self.pool.holds([values[field] for field in self.fields])
         elif len(self.fields) == 1:
             matches = self.pool.holds(values[self.fields[0]])
         else:
-            # An empty set.
+            # Several fields without a TupleSet: `value_set` returns a NumberSet for an empty set, which
+            # matches nothing.
             matches = False
         return matches if matches is None or not self.negated else not matches
 
@@ -112,7 +116,9 @@ class VerdictMap(NamedTuple):
 
     fields: tuple[PacketField, ...]
     entries: tuple[tuple[Element, Action], ...]
+    """The keys of the map, each with its action."""
     otherwise: Action | None = None
+    """The action of the catch-all key `*`, if there is one."""
     doubt: str = ""
     """Why the list of entries is uncertain."""
 
@@ -124,6 +130,7 @@ class FirewallRule(NamedTuple):
     text: str
     """The text as the tool shows it."""
     tests: tuple[RuleCondition, ...]
+    """The conditions, all of which must hold for the rule to apply."""
     action: Action | VerdictMap
     table: str = ""
     """The name of the table with its family, e.g. `inet filter`."""
@@ -161,6 +168,7 @@ class Table(NamedTuple):
     tool: str = "nft"
     """The tool that shows the table: nft, iptables or ip6tables, the latter two also with `-legacy`."""
     dormant: bool = False
+    """Whether the table has nft's flag `dormant`, so that no packet passes its chains."""
 
     @property
     def label(self) -> str:
@@ -223,14 +231,18 @@ class NumberSet(NamedTuple):
     """A set of numbers, as sorted ranges that neither overlap nor touch."""
 
     lows: Sequence[int]
+    """The first number of each range; `highs` has the last one at the same index."""
     highs: Sequence[int]
 
     def holds(self, value: Component | None) -> bool | None:
+        """Returns whether the set contains `value`, the range of numbers that a packet may have. Returns
+        None if it contains only a part of that range, or if the value is unknown."""
         if not self.lows:
             return False
         if not isinstance(value, tuple):
             return None
         low, high = value
+        # The last range that begins at or below `high` is the only one that can contain the whole value.
         index = bisect_right(self.lows, high) - 1
         if index < 0 or self.highs[index] < low:
             return False
@@ -244,9 +256,11 @@ class NameSet(NamedTuple):
     prefixes: tuple[str, ...]
 
     def holds(self, value: Component | None) -> bool | None:
+        """Returns whether the set contains the name `value`; None if the name is unknown and matters."""
         if not self.exact and not self.prefixes:
             return False
         if not isinstance(value, str):
+            # The empty prefix comes from the wildcard `*`, which matches even an unknown name.
             return True if "" in self.prefixes else None
         return value in self.exact or value.startswith(self.prefixes)
 
@@ -310,6 +324,9 @@ def matches_element(values: Sequence[Component | None], row: Element) -> bool | 
 
 
 def _matches_component(value: Component | None, component: Component) -> bool | None:
+    """Returns whether a packet's value matches one value of an element; None if uncertain. A range (low,
+    high) certainly matches if it lies within the element's range, and certainly not if the two do not
+    overlap."""
     if isinstance(component, tuple):
         if not isinstance(value, tuple):
             return None
@@ -434,5 +451,6 @@ def _host_mask(length: int | str, family: int) -> int | None:
         from netaddr import IPAddress
 
         mask = IPAddress(str(length)) if parse_address(length, family) is not None else None
+        # -1 marks an invalid netmask, and fails the range check below.
         bits = mask.netmask_bits() if mask is not None and mask.is_netmask() else -1
     return (1 << (BITS[family] - bits)) - 1 if 0 <= bits <= BITS[family] else None

@@ -1,5 +1,6 @@
 """All options of corosync.conf, with the types, ranges and keywords that the daemon accepts. An option that
-releases treat differently has one `Option` for each range of releases.
+releases treat differently has one `Option` for each range of releases. The release 3.1.11 stands for
+corosync's main branch after 3.1.10.
 
 The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the options."""
 

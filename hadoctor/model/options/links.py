@@ -15,6 +15,7 @@ COMPRESSION_MODELS = ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd")
 
 
 _UDP_NOT_BUILT = "udp is no longer built by default"
+"""Why the options of the udp transport have no effect after corosync 3.1.10."""
 
 
 def _knet_link_option(
@@ -90,7 +91,7 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source=MANUAL,
     ),
-    # "none" is the behaviour without the option, but the word itself is rejected.
+    # Since 3.1.3, corosync rejects the word "none". Leaving the option out turns compression off.
     Option(
         "totem.knet_compression_model",
         Kind.WORD,
@@ -293,7 +294,7 @@ OPTIONS: tuple[Option, ...] = (
         "how many measurements make up the average latency of the link",
         "2048",
     ),
-    # Stored in 32 bits, but libknet uses only 8 of them.
+    # corosync stores the count in 32 bits, but libknet uses only 8 of them; hence the maximum of 255.
     _knet_link_option(
         "knet_pong_count",
         Kind.U32,

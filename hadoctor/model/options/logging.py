@@ -42,19 +42,22 @@ def _keyword_option(
 def _log_output_options(section: str, top: bool, refused_at: str = "load") -> tuple[Option, ...]:
     """Returns the options that select log messages and their destinations in a section.
 
-    `top_level` is true for `logging` itself and false for its subsections. The options of a subsection have
-    no defaults, except where the daemon does not inherit the common value: a subsystem's section without
-    `debug` turns debugging off."""
+    `top` is true for `logging` itself and false for its subsections. Most options of a subsection have no
+    default, as they inherit the value from `logging`. Where the daemon does not inherit it, they have one:
+    a subsystem's section without `debug` turns debugging off."""
 
-    def word(key: str, meaning: str, words: tuple[str, ...], default: str = "") -> Option:
+    def make_option(key: str, meaning: str, words: tuple[str, ...], default: str = "") -> Option:
+        # The two obsolete names are not in the manual.
         source = MANUAL if key not in ("to_file", "syslog_level") else "daemon"
         return _keyword_option(f"{section}.{key}", meaning, words, default, refused_at, source)
 
     return (
-        word("to_stderr", "log to standard error", BOOLEAN_WORDS, "yes" if top else ""),
-        word("to_syslog", "log to syslog", BOOLEAN_WORDS, "yes" if top else ""),
-        word("to_logfile", "log to the file named by logfile", BOOLEAN_WORDS, "no" if top else ""),
-        word(
+        make_option("to_stderr", "log to standard error", BOOLEAN_WORDS, "yes" if top else ""),
+        make_option("to_syslog", "log to syslog", BOOLEAN_WORDS, "yes" if top else ""),
+        make_option(
+            "to_logfile", "log to the file named by logfile", BOOLEAN_WORDS, "no" if top else ""
+        ),
+        make_option(
             "to_file",
             "obsolete name of to_logfile; without to_logfile nothing is written",
             BOOLEAN_WORDS,
@@ -66,21 +69,21 @@ def _log_output_options(section: str, top: bool, refused_at: str = "load") -> tu
             reloadable=True,
             source=MANUAL,
         ),
-        word(
+        make_option(
             "logfile_priority",
             "least important messages that still go to the log file",
             PRIORITIES,
             "info" if top else "",
         ),
-        word("syslog_facility", "facility of the messages in syslog", FACILITIES, "daemon"),
-        word(
+        make_option("syslog_facility", "facility of the messages in syslog", FACILITIES, "daemon"),
+        make_option(
             "syslog_priority",
             "least important messages that still go to syslog",
             PRIORITIES,
             "info" if top else "",
         ),
-        word("syslog_level", "obsolete name of syslog_priority; still works", PRIORITIES),
-        word(
+        make_option("syslog_level", "obsolete name of syslog_priority; still works", PRIORITIES),
+        make_option(
             "debug", "log debug messages too; trace logs still more", ("on", "off", "trace"), "off"
         ),
     )
@@ -125,7 +128,8 @@ OPTIONS: tuple[Option, ...] = (
         source=MANUAL,
     ),
     *_log_output_options("logging.logger_subsys", top=False),
-    # A section for a program other than corosync is only stored, whatever its content.
+    # corosync only stores a `logging_daemon` section for another program, whatever its content. So no word
+    # in these options is certain to be rejected, and `refused_at` is empty below.
     Option(
         "logging.logging_daemon.name",
         Kind.TEXT,

@@ -14,7 +14,8 @@ QUORUM_MANUAL = "votequorum(5)"
 
 
 def _quorum_flag(key: str, meaning: str, default: str = "0", reloadable: bool = False) -> Option:
-    """Returns a numeric option of `quorum` for which 0 means off and any other number means on."""
+    """Returns a numeric option of `quorum` that is meant to be 0 (off) or 1 (on). corosync treats any other
+    number as on."""
     return Option(
         f"quorum.{key}",
         Kind.U8,
@@ -27,8 +28,9 @@ def _quorum_flag(key: str, meaning: str, default: str = "0", reloadable: bool = 
     )
 
 
-# `quorum.device`: the quorum device. corosync itself reads only the model and three numbers. It
-# treats the rest as text, but corosync-qdevice does not start with an invalid value.
+# `quorum.device`: the quorum device. corosync itself reads only the model and three numbers. It stores the
+# rest as text without checking it, but corosync-qdevice does not start with an invalid value. That is why
+# some options of the kind TEXT have a range.
 
 DEVICE_MANUAL = "corosync-qdevice(8)"
 # corosync-qdevice reads these words case-insensitively.
@@ -297,7 +299,8 @@ OPTIONS: tuple[Option, ...] = (
         words=("0", "4", "6"),
         source=DEVICE_MANUAL,
     ),
-    # corosync-qdevice 3.0.1; the version that comes with 2.x does not have it.
+    # corosync-qdevice has this option since its release 3.0.1; the one that comes with corosync 2.x lacks
+    # it.
     Option(
         "quorum.device.net.keep_active_partition_tie_breaker",
         Kind.WORD,

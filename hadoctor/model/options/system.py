@@ -27,6 +27,8 @@ def _recovery_option(path: str, resource: str) -> Option:
 
 
 def _poll_period_option(path: str, resource: str, default: str, kind: Kind = Kind.U64) -> Option:
+    """Returns the option for how often corosync checks a resource. `kind` is the type in which the parser
+    stores it."""
     return Option(
         f"{path}.poll_period",
         kind,
@@ -40,14 +42,16 @@ def _poll_period_option(path: str, resource: str, default: str, kind: Kind = Kin
 
 
 def _maximum_option(path: str, meaning: str, unit: str = "") -> Option:
+    """Returns the option for the value above which a monitored resource has failed."""
     return Option(path, Kind.TEXT, meaning, unit=unit, reloadable=True, source="daemon")
 
 
 _LOAD, _MEMORY = "resources.system.load_15min", "resources.system.memory_used"
 _PROCESS = "resources.process.NAME"
 # corosync's parser stores the poll period of memory_used as a number in every release, and the other poll
-# periods only since 3.0. The service that monitors load and memory expects text, while the service that
-# monitors processes expects a number.
+# periods as text before 3.0 and as a number since. The service that monitors load and memory expects text,
+# while the service that monitors processes expects a number. Where the two types differ, the service uses
+# its default, so the option is marked as `dead` (without effect).
 _RESOURCE_OPTIONS = (
     _recovery_option(_LOAD, "the load"),
     _maximum_option(

@@ -13,6 +13,8 @@ MANUAL = "corosync.conf(5)"
 def _timer_option(
     key: str, meaning: str, default: str, low: int | None = 30, since: str = "", until: str = ""
 ) -> Option:
+    """Returns a reloadable option of `totem` in milliseconds. `low` is its minimum, which is 30 ms for most
+    timers."""
     return Option(
         f"totem.{key}",
         Kind.U32,
@@ -103,7 +105,8 @@ OPTIONS: tuple[Option, ...] = (
         "heartbeat_failures_allowed",
         "missed heartbeats that are tolerated; 0 turns the heartbeat off",
         "0",
-        # Only totemsrp_initialize reads it, although a reload shows the new value.
+        # corosync reads it only at startup (totemsrp_initialize), although its cmap shows the new value
+        # after a reload.
     )._replace(reloadable=False),
     _timer_option(
         "max_network_delay",

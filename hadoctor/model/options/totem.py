@@ -1,5 +1,7 @@
 """The options of the `totem` section of corosync.conf: the name of the cluster, its transport and
-encryption. The timers are in `timers`, the knet settings in `links`."""
+encryption. The timers are in `timers`, the knet settings in `links`.
+
+The release 3.1.11 stands for corosync's main branch after 3.1.10, with its default build options."""
 
 from __future__ import annotations
 
@@ -52,7 +54,8 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source=MANUAL,
     ),
-    # Up to 3.0 the daemon silently replaces an unknown transport by the default.
+    # Before 3.1 the daemon silently replaces an unknown transport by the default, so the first two rows
+    # have no `refused_at`.
     Option(
         "totem.transport",
         Kind.WORD,
@@ -392,7 +395,7 @@ OPTIONS: tuple[Option, ...] = (
         transports="knet",
         source=MANUAL,
     ),
-    # The daemon gets the list from libknet; current libraries know these two.
+    # Since 3.1 the daemon asks libknet for the valid models; current releases of libknet know these two.
     Option(
         "totem.crypto_model",
         Kind.WORD,
