@@ -44,6 +44,7 @@ def check(
     for program, release in releases.items():
         if release:
             targets = targets.with_(program, release)
+    # `subjects` appends the files that it does not read to this list.
     unread: list[Unread] = []
     paths = [paths] if isinstance(paths, str) else list(paths)
     subject_groups = [
@@ -67,6 +68,8 @@ def check(
         targets,
         config.settings(fixes=True),
     )
+    # Findings in some kinds of files in a folder do not affect the exit code. Such "uncounted" subjects are
+    # set aside, checked in a second run, and added to the report separately.
     uncounted: list[Subject] = []
     report = run(
         split_uncounted((subject for group in subject_groups for subject in group), uncounted),

@@ -7,6 +7,8 @@ import re
 from collections.abc import Iterable, Sequence
 
 HOST_PATTERN = r"[\w:][\w.:%-]{0,252}"
+"""A host name or IP address: it cannot begin with `-`, has no character that a shell interprets, and has at
+most the 253 characters of a DNS name."""
 
 
 class Command(str):
@@ -29,6 +31,7 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
     word_lists = [
         [str(value)] if isinstance(value, int) else _as_sequence(value) for value in values
     ]
+    # `--` is only needed if a value could be read as an option.
     if not any(
         word[:1] == "-" and not isinstance(word, Command) for words in word_lists for word in words
     ):
@@ -75,8 +78,8 @@ def _quote_word(text: str) -> str:
         return text
     if text.isprintable():
         return "'" + text.replace("'", "'\"'\"'") + "'"
-    # Reports don't print control characters. A quote is \x27 because a shell that does not know
-    # $'…' would end the word at \'.
+    # Reports don't print control characters, so these are written as escapes in the shell's $'…' notation.
+    # A quote becomes \x27 rather than \', at which a shell that does not know $'…' would end the word.
     return "$'" + _escape_unprintable(text.replace("\\", "\\\\")).replace("'", "\\x27") + "'"
 
 
@@ -86,6 +89,8 @@ def _escape_unprintable(text: str) -> str:
 
 
 def _hex_escape(character: str) -> str:
+    """Returns the UTF-8 bytes of a character as hexadecimal escapes."""
+    # Python's `surrogateescape` represents a byte that is not valid UTF-8 by a character in this range.
     undecoded = "\udc80" <= character <= "\udcff"
     data = character.encode("utf-8", "surrogateescape" if undecoded else "surrogatepass")
     return "".join(f"\\x{byte:02x}" for byte in data)

@@ -44,7 +44,7 @@ class TransientNodeState(NamedTuple):
 
 
 class Intent(NamedTuple):
-    """A state that a person may have set on purpose: a value for `Finding.intents`."""
+    """A state that a person may have set on purpose, such as standby: a value for `Finding.intents`."""
 
     key: str
     """The id of its element in the CIB's configuration, `standby[n1]` for a transient attribute, or
@@ -59,15 +59,17 @@ STOP_INTENTS = {
     "corosync": Intent("corosync.service", "corosync"),
     "pacemaker": Intent("pacemaker.service", "Pacemaker"),
 }
-"""The intent behind a stopped daemon, by daemon. Unlike a setting, a stop counts as intentional only if the
-logs show an orderly shutdown."""
+"""The `Intent` for a daemon that a person may have stopped on purpose, by daemon. Unlike a setting, a stop
+counts as intentional only if the logs show an orderly shutdown."""
 
 
 class KeptFromRunning(NamedTuple):
-    """Something is only prevented from running: starting it would succeed and resolve the finding."""
+    """A resource or fence device is not broken, but only prevented from running, for example by a ban.
+    Starting it would succeed and resolve the finding."""
 
     explained: bool = False
-    """Whether the scheduler has confirmed the reason."""
+    """Whether Pacemaker's scheduler has confirmed why it does not run. `Finding.why` then gives that
+    reason."""
 
 
 class Drift(NamedTuple):
@@ -90,7 +92,8 @@ class Obsolete(NamedTuple):
 
 
 class ForOlderRelease(NamedTuple):
-    """A setting that was correct for corosync 2 or Pacemaker 1; see `report/fold.py`."""
+    """A setting that was correct for corosync 2 or Pacemaker 1. `report/fold.py` merges such findings into
+    one per file."""
 
     program: str
     """`corosync` or `pacemaker`."""
@@ -102,6 +105,7 @@ class ForNewerRelease(NamedTuple):
     """A setting that is only valid in a newer release than the target."""
 
     program: str
+    """The program whose target release is too old for the setting."""
 
 
 class NotInNodelist(NamedTuple):
@@ -112,5 +116,6 @@ class WrongHosts(NamedTuple):
     """The hosts file has a wrong address, or none, for names of nodes."""
 
     names: tuple[str, ...]
+    """The names whose entries are wrong or missing."""
     twice: bool = False
     """Whether the file maps a name to two addresses."""

@@ -45,6 +45,8 @@ def _comments(section: Section) -> list[Comment]:
 
 
 def set_value(pair: Pair, text: str) -> Edit:
+    """Replaces the value of a pair."""
+    # An empty value directly after the colon (`key:`) needs a space before the new text.
     if (
         pair.value_start == pair.value_end
         and pair.source.data[pair.value_start - 1 : pair.value_start] == b":"
@@ -75,6 +77,7 @@ def append(section: Section, line: str) -> Edit:
 
 def prepend(section: Section, line: str) -> Edit:
     """Inserts a line at the beginning of a section."""
+    # `Section.end` is the end of the section's opening line, not of the whole section.
     offset = section.end
     return Edit(
         Span(section.source, offset, offset),
@@ -83,6 +86,8 @@ def prepend(section: Section, line: str) -> Edit:
 
 
 def _content_indent(section: Section) -> str:
+    """Returns the indentation of the section's first pair or subsection; without one, four spaces more than
+    its own."""
     for child in section.children:
         if isinstance(child, Pair | Section):
             return _indent(child)
@@ -90,8 +95,8 @@ def _content_indent(section: Section) -> str:
 
 
 def _indent(node: Pair | Section) -> str:
-    stop = node.key_start if isinstance(node, Pair) else node.name_start
-    return node.source.text[node.start : stop]
+    indent_end = node.key_start if isinstance(node, Pair) else node.name_start
+    return node.source.text[node.start : indent_end]
 
 
 def newline(source: Source) -> str:

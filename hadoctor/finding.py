@@ -102,9 +102,11 @@ class Finding(NamedTuple):
 
     message: str
     at: Span
+    """The main location of the defect."""
     notes: tuple[Note, ...] = ()
     why: str = ""
     blocks: Blocks | None = None
+    """The stage at which the real program fails because of the defect; None if it does not."""
     severity: Severity | None = None
     fix: Fix | None = None
     about: tuple[Thing, ...] = ()
@@ -143,6 +145,7 @@ class Unchecked(NamedTuple):
     of making an assumption."""
 
     why: str
+    """Why the check could not be performed."""
     at: Span
 
 
@@ -152,6 +155,8 @@ class Reported(NamedTuple):
     code: str
     name: str
     severity: Severity
+    """The effective severity: that of the finding or else of its rule, after adjustments such as the user's
+    settings."""
     finding: Finding
     follows_from: str = ""
     """The code of the finding that explains it; empty for a cause, and if causes were not
@@ -229,6 +234,7 @@ class Comparison(NamedTuple):
     path: str = ""
     """The path of the saved facts; empty if there are none."""
     taken: float = 0.0
+    """When the saved facts were collected, in seconds since the epoch."""
     differences: tuple[FactDifference, ...] = ()
     """The differences, with the likeliest cause of the current problems first."""
     not_compared: tuple[str, ...] = ()

@@ -14,7 +14,9 @@ INTENTIONAL = "this may be intentional"
 EVERY_NODE = "make the same change on every node"
 SAME_FILE = "all nodes need the same file"
 PREDICTS = "Pacemaker's scheduler predicts:"
+"""The heading of the scheduler's prediction for a repair."""
 IF_WANTED = "If it should run, on this node:"
+"""The heading of the commands that undo a state which may be intentional, such as a masked unit."""
 
 
 def did_you_mean(suggestion: str | None) -> str:

@@ -128,6 +128,7 @@ class Rule(NamedTuple):
     optional: frozenset[str]
     """The parameters that may be Unknown."""
     module: str
+    """The name of the module that defines the rule."""
     explains: tuple[str, ...] = ()
     """The codes of findings that a finding of this rule explains, if both are about the same things
     (`thing.related`). Meant for site rules, and for cases that no Condition describes."""
@@ -189,6 +190,7 @@ class Rule(NamedTuple):
 def group_code(folder: str) -> str:
     """Returns the code in the name of a folder such as `run001_stack_down`; empty if there is none."""
     code = folder.partition("_")[0]
+    # A code such as `run001` ends with three digits.
     return code.upper() if code[-3:].isdecimal() else ""
 
 
@@ -244,6 +246,7 @@ def rule(
 
 
 def _samples(annotations: dict[str, Any]) -> tuple[tuple[str, Sampler], ...]:
+    """Returns each parameter that is annotated as `Annotated[Fact, sample]`, with its function `sample`."""
     return tuple(
         (parameter, annotation.__metadata__[0])
         for parameter, annotation in annotations.items()
@@ -252,6 +255,7 @@ def _samples(annotations: dict[str, Any]) -> tuple[tuple[str, Sampler], ...]:
 
 
 def _code_prefix(code: str) -> str:
+    """Returns the letters of a code, such as `QUO` for `QUO002`."""
     return code[: next((index for index, char in enumerate(code) if char.isdecimal()), len(code))]
 
 
@@ -273,6 +277,7 @@ def fact_kinds(annotations: dict[str, Any]) -> tuple[dict[str, type], frozenset[
 def _parse_annotation(annotation: Any) -> tuple[type, bool]:
     """Returns the type of fact that an annotation names, and whether the fact is optional."""
     if hasattr(annotation, "__metadata__"):
+        # `Annotated[Fact, sample]` keeps `Fact` in `__origin__`.
         return annotation.__origin__, False
     parts = getattr(annotation, "__args__", None)
     if parts is None:
@@ -281,5 +286,6 @@ def _parse_annotation(annotation: Any) -> tuple[type, bool]:
         return annotation, False
     from hadoctor.facts import Unknown
 
+    # The annotation is the union `Fact | Unknown`.
     (kind,) = (part for part in parts if part is not Unknown)
     return kind, True

@@ -47,6 +47,7 @@ class Source:
 
     @cached_property
     def line_starts(self) -> MutableSequence[int]:
+        """Returns the offset at which each line begins."""
         starts: MutableSequence[int] = [0]
         if len(self.data) > LARGE_TEXT_BYTES:
             from array import array
@@ -71,17 +72,23 @@ class Source:
 
     @cached_property
     def _secrets(self) -> list[tuple[int, int]]:
+        """Returns the start and end offsets of all secrets in the text, such as passwords, in order."""
         return _secrets_in(self.data)
 
     def secrets_within(self, start: int, end: int) -> list[tuple[int, int]]:
         """Returns the start and end offsets of the secrets that overlap a range."""
+        # The slice runs from the first secret that ends after `start` to the last one that begins before
+        # `end`.
         first = bisect_right(self._secrets, start, key=lambda place: place[1])
         return self._secrets[first : bisect_left(self._secrets, (end, end))]
 
     def masked(self, start: int, end: int) -> bytes:
         """Returns a part of the text with its secrets masked, even if their names are outside that part."""
         ranges = self.secrets_within(start, end)
-        relative = ((max(first, start) - start, last - start) for first, last in ranges)
+        relative = (
+            (max(secret_start, start) - start, secret_end - start)
+            for secret_start, secret_end in ranges
+        )
         return starred(self.data[start:end], relative)
 
     def position(self, offset: int) -> Position:
@@ -93,6 +100,7 @@ class Source:
 
     @property
     def whole(self) -> Span:
+        """Returns the span of the whole text."""
         return Span(self, 0, len(self.data))
 
     def renamed(self, name: str) -> Source:
@@ -128,6 +136,7 @@ class Span(NamedTuple):
 
     @property
     def first(self) -> Position:
+        """Returns the position of the span's first character."""
         return self.source.position(self.start)
 
     @property
@@ -149,18 +158,20 @@ def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 
 
     Short words need a closer match: at a distance of 2, a word of four letters is a different word."""
     best: str | None = None
-    allowed = min(distance, max(1, len(word) // 3)) + 1
+    # A candidate must need fewer edits than this: one edit is accepted per three letters, at least one and
+    # at most `distance`. Each match lowers the limit, so that only a closer one replaces it.
+    edit_limit = min(distance, max(1, len(word) // 3)) + 1
     letters = set(word.lower())
     for candidate in candidates:
-        if abs(len(candidate) - len(word)) >= allowed:
+        if abs(len(candidate) - len(word)) >= edit_limit:
             continue
         # Each letter that the other word lacks takes an edit.
-        if len(letters.difference(candidate.lower())) >= allowed:
+        if len(letters.difference(candidate.lower())) >= edit_limit:
             continue
         edits = _edit_distance(word.lower(), candidate.lower())
-        if edits < allowed and candidate != word:
-            best, allowed = candidate, edits
-            if allowed == 0:
+        if edits < edit_limit and candidate != word:
+            best, edit_limit = candidate, edits
+            if edit_limit == 0:
                 break
     return best
 
@@ -176,6 +187,7 @@ def _edit_distance(left: str, right: str) -> int:
             cost = min(
                 previous_row[j] + 1, row[j - 1] + 1, previous_row[j - 1] + (left_char != right_char)
             )
+            # The last two characters are swapped, which counts as one edit.
             if i > 1 and j > 1 and left_char == right[j - 2] and left[i - 2] == right_char:
                 cost = min(cost, older_row[j - 2] + 1)
             row.append(cost)

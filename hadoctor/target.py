@@ -13,7 +13,9 @@ from typing import Literal, NamedTuple
 
 Release = tuple[int, ...]
 Origin = Literal["chosen", "node", "cib", "file", "installed", "default"]
-"""Where a target comes from, in order of precedence."""
+"""Where a target comes from, in order of precedence: the user's choice, the facts of a node, the version
+recorded in a CIB, the syntax of the checked file, the programs installed on this machine, or hadoctor's
+default."""
 
 
 @lru_cache(maxsize=100)
@@ -80,7 +82,8 @@ class Target(NamedTuple):
 
     @property
     def known(self) -> bool:
-        """Returns whether the exact release is known, so that no other release is used in its place."""
+        """Returns whether hadoctor knows the exact release, so that `release` is not a substitute for it.
+        True for a whole series."""
         return self.release[: len(self.exact)] == self.exact
 
     @property
@@ -97,6 +100,7 @@ TARGETS = {
     # Not released yet: like 3.1.10, but without udp and udpu, and with encryption required.
     "next": Target("next", (3, 1, 11)),
 }
+"""The targets for corosync, by series."""
 DEFAULT = TARGETS["3.1"]._replace(origin="default")
 COROSYNC_2 = TARGETS["2.4"]._replace(origin="file")
 """For a file that shows by itself that it is for corosync 2."""
@@ -143,6 +147,7 @@ class DistributionRelease(NamedTuple):
     """The releases of the programs, in the syntax of `--target`. Only the series is given if the release is
     not certain."""
     follows: str = ""
+    """The key of the distribution's previous release in DISTRIBUTIONS; empty if there is none."""
 
 
 DISTRIBUTIONS = {
@@ -183,6 +188,8 @@ def nearest(program: str, exact: Release, origin: Origin) -> Target:
         return released[0]._replace(origin=origin, exact=exact)
     name = older[-1].name
     newest = _NEWEST_RELEASES.get((program, name), older[-1].release)
+    # `exact` is padded to three numbers, and capped at the newest release of the series that hadoctor
+    # knows.
     return Target(name, min((*exact, 0)[:3], newest), origin, exact)
 
 
@@ -204,6 +211,7 @@ class Targets(NamedTuple):
 
     @property
     def distribution(self) -> str:
+        """Returns the key of the distribution that the user chose; empty if none."""
         return self.pacemaker.distribution
 
     def with_(self, program: str, text: str) -> Targets:
@@ -228,10 +236,10 @@ class Targets(NamedTuple):
             shipped[program] = target._replace(distribution=name)
         return self._replace(**shipped)
 
-    def until_upgrade(self, today: Targets) -> Targets:
-        """Returns the targets for a node as it is now. A chosen distribution means a planned upgrade, so
-        its releases are replaced by those in `today`."""
-        pairs = zip(self, today, strict=True)
+    def until_upgrade(self, running: Targets) -> Targets:
+        """Returns the targets for a node as it is now. Choosing a distribution means that an upgrade to it
+        is planned, so the targets that come from a distribution are replaced by those in `running`."""
+        pairs = zip(self, running, strict=True)
         return Targets(*(current if chosen.distribution else chosen for chosen, current in pairs))
 
     def with_found(self, versions: Mapping[str, str | None], origin: Origin) -> Targets:

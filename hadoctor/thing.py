@@ -28,6 +28,7 @@ class ThingKind(Enum):
     UNIT = "unit"
     """A systemd unit, by its full name."""
     OPTION = "option"
+    """A setting of a configuration, by its name."""
 
 
 class Thing(NamedTuple):
@@ -55,6 +56,7 @@ def links(*numbers: int) -> tuple[Thing, ...]:
 
 
 def port(protocol: str, number: int, *, out: bool = False) -> Thing:
+    """Returns a port on which this node receives packets, or with `out` one to which it sends."""
     return Thing(ThingKind.PORT, f"{protocol}/{number}" + (" out" if out else ""))
 
 

@@ -38,7 +38,8 @@ Check = Callable[[str], str]
 """Validates an answer: returns why it is invalid, or an empty string."""
 Data = dict[str, Any]
 SECRET_KEY_PREFIX = "device "
-"""The prefix of keys whose answers are secret."""
+"""The prefix of the keys in `Answers` that hold the parameters of a fence device, which may contain
+passwords."""
 NONE_ANSWER = "-"
 """The answer that means "none" when an empty answer would select the default."""
 
@@ -48,6 +49,7 @@ class HostDefaults(NamedTuple):
 
     name: str = ""
     addresses: tuple[Local, ...] = ()
+    """One address of each interface, with its prefix length."""
     firewall: str = "none"
     corosync: Target = DEFAULT
 
@@ -62,8 +64,8 @@ class Questions:
     def ask_until_valid(
         self, key: str, question: str, default: str, check: Check, *, none: str = ""
     ) -> str:
-        """Repeats the question until the answer is valid. If `none` is given, an empty answer is allowed,
-        and `none` tells the user what it means."""
+        """Repeats the question until the answer is valid. `key` identifies the question in the remembered
+        answers. If `none` is given, an empty answer is allowed, and `none` tells the user what it means."""
         default = self._answers.get(key, default)
         if none:
             question += f" ({NONE_ANSWER if default else 'empty'}: {none})"
@@ -78,7 +80,7 @@ class Questions:
             error += ". "
 
 
-def ask_all(ask: Ask, known: HostDefaults, answers: Answers | None = None) -> Data:
+def ask_all(ask: Ask, host_defaults: HostDefaults, answers: Answers | None = None) -> Data:
     """Asks all questions and returns the description as TOML data. `answers` holds earlier answers; new
     ones are added to it immediately."""
     questions = Questions(ask, {} if answers is None else answers)
@@ -86,28 +88,34 @@ def ask_all(ask: Ask, known: HostDefaults, answers: Answers | None = None) -> Da
     cluster: Data = {
         "name": ask_until_valid("name", "Cluster name", "cluster", _check_form(CLUSTER_NAME))
     }
-    usable = transports(known.corosync)
-    names = tuple(usable)
+    usable = transports(host_defaults.corosync)
+    transport_names = tuple(usable)
     transport = ask_until_valid(
-        "transport", f"Transport, {either(names)}", names[0], _check_choice(names)
+        "transport",
+        f"Transport, {either(transport_names)}",
+        transport_names[0],
+        _check_choice(transport_names),
     )
     if transport != "knet":
         cluster["transport"] = transport
-    nodes = _ask_nodes(questions, known, usable[transport].links)
+    nodes = _ask_nodes(questions, host_defaults, usable[transport].links)
     data: Data = {"cluster": cluster, "nodes": nodes}
-    if known.corosync != DEFAULT:
-        data["versions"] = {"corosync": known.corosync.name}
+    if host_defaults.corosync != DEFAULT:
+        data["versions"] = {"corosync": host_defaults.corosync.name}
+    # Only an even number of nodes can split into equal halves, between which a quorum device decides.
     if len(nodes) % 2 == 0:
         question = "Host of a quorum device, outside of the cluster"
-        device = ask_until_valid("quorum device", question, "", _check_form(HOST), none="none")
-        if device:
-            data["quorum"] = {"device": device}
-    addresses = _ask_floating_ips(questions, known)
+        device_host = ask_until_valid("quorum device", question, "", _check_form(HOST), none="none")
+        if device_host:
+            data["quorum"] = {"device": device_host}
+    addresses = _ask_floating_ips(questions, host_defaults)
     if addresses:
         data["addresses"] = addresses
     data["fencing"] = _ask_fencing(questions, [str(node["name"]) for node in nodes])
     question = f"Firewall, {either(FIREWALLS)}"
-    firewall = ask_until_valid("firewall", question, known.firewall, _check_choice(FIREWALLS))
+    firewall = ask_until_valid(
+        "firewall", question, host_defaults.firewall, _check_choice(FIREWALLS)
+    )
     data["host"] = {"firewall": firewall}
     if firewall != NONE:
         question = "Ports open to everyone, e.g. tcp/22 tcp/443"
@@ -131,12 +139,14 @@ def _check_choice(words: tuple[str, ...]) -> Check:
     return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
-def _ask_nodes(questions: Questions, known: HostDefaults, max_links: int) -> list[Data]:
+def _ask_nodes(questions: Questions, host_defaults: HostDefaults, max_links: int) -> list[Data]:
     nodes: list[Data] = []
-    local_addresses = [str(address.literal) for address in known.addresses[:max_links]]
+    local_addresses = [str(address.literal) for address in host_defaults.addresses[:max_links]]
     while True:
         number = len(nodes) + 1
-        default = known.name if number == 1 else "" if number > 2 else f"node{number}"
+        # Node 1 is this host. A cluster needs two nodes, so from the third on an empty answer ends the
+        # list.
+        default = host_defaults.name if number == 1 else "" if number > 2 else f"node{number}"
         name = questions.ask_until_valid(
             f"node {number}",
             f"Name of node {number}",
@@ -183,7 +193,7 @@ def _split_words(text: str) -> list[str]:
     return [word for word in re.split(r"[,\s]+", text) if word]
 
 
-def _ask_floating_ips(questions: Questions, known: HostDefaults) -> list[Data]:
+def _ask_floating_ips(questions: Questions, host_defaults: HostDefaults) -> list[Data]:
     addresses: list[Data] = []
     while True:
         number = len(addresses) + 1
@@ -194,6 +204,7 @@ def _ask_floating_ips(questions: Questions, known: HostDefaults) -> list[Data]:
         if not ip:
             return addresses
         address, slash, prefix = ip.partition("/")
+        # The default names are vip, vip2, vip3 …
         default = f"vip{number if addresses else ''}"
         name = questions.ask_until_valid(
             f"floating name {number}", f"Name of {address}", default, _check_form(ID)
@@ -201,16 +212,17 @@ def _ask_floating_ips(questions: Questions, known: HostDefaults) -> list[Data]:
         entry: Data = {"name": name, "ip": address}
         if slash:
             entry["prefix"] = int(prefix)
-        elif (length := _prefix_length(address, known)) is not None:
+        elif (length := _prefix_length(address, host_defaults)) is not None:
             entry["prefix"] = length
         addresses.append({**entry, "services": _ask_services(questions, number, name)})
 
 
-def _ask_services(questions: Questions, number: int, address: str) -> list[Data]:
+def _ask_services(questions: Questions, number: int, address_name: str) -> list[Data]:
+    """Asks for the services that move with a floating IP. `number` is the position of that IP, from 1."""
     services: list[Data] = []
     while True:
         key = f"{number}.{len(services) + 1}"
-        question = f"Service that moves with {address}, e.g. systemd:haproxy"
+        question = f"Service that moves with {address_name}, e.g. systemd:haproxy"
         agent = questions.ask_until_valid(
             f"service {key}", question, "", _check_form(SERVICE_AGENT), none="no more"
         )
@@ -229,10 +241,10 @@ def _floating_ip_error(text: str) -> str:
     return "" if fits else f"'{text}' is not an IP address"
 
 
-def _prefix_length(address: str, known: HostDefaults) -> int | None:
+def _prefix_length(address: str, host_defaults: HostDefaults) -> int | None:
     """Returns the prefix length of the host's network that contains the address."""
     literal = parse(address)
-    for local in known.addresses:
+    for local in host_defaults.addresses:
         if local.network.holds(literal):
             return local.length
     return None
@@ -280,6 +292,8 @@ def _check_fence_device(agent: str, name: str) -> Check:
             return "A quotation mark is not closed"
         if "" in parameters or not all("=" in word for word in shlex.split(text)):
             return "Each parameter has the form NAME=VALUE"
+        # Runs the reader of a description on this one device. There is no TOML text, so positions are not
+        # needed.
         values = Values(TomlPositions(""))
         read_fencing(values, {"agent": agent, "nodes": {name: parameters}}, [NodeSpec(name, 1, ())])
         return values.problems[0].message if values.problems else ""
@@ -314,7 +328,8 @@ def read_host_defaults(world: World) -> HostDefaults:
 
 
 def _installed_corosync(world: World) -> Target:
-    """Returns the target for the installed corosync. All releases of corosync 3 get the same files."""
+    """Returns the target for the installed corosync. Only corosync 2 has to be told apart, as the generated
+    files are the same for all releases of corosync 3."""
     result = world.run("corosync", "-v")
     return (
         COROSYNC_2 if not isinstance(result, Unknown) and "version '2." in result.out else DEFAULT

@@ -31,10 +31,11 @@ MONITOR_BY_CLASS = {
 }
 """Monitor interval and minimum timeout in seconds, by class; systemd answers slowly under load."""
 FENCING_DELAY = 5
-"""Seconds before the first node is fenced, so that two nodes which lose contact do not fence each other."""
+"""The minimum delay in seconds before the first of two nodes is fenced. If the two lose contact, the first
+node thus fences the second before it is fenced itself."""
 RANDOM_DELAY, PRIORITY_DELAY = "15s", "30s"
-"""The delays that replace the fixed fencing delay if the node with the more important resources should
-survive."""
+"""The values of pcmk_delay_max and priority-fencing-delay. They replace FENCING_DELAY if the node with the
+more important resources should survive (see `_uses_priority_fencing`)."""
 _RESOURCE_DEFAULTS = {
     "resource-stickiness": "100",
     "migration-threshold": "3",
@@ -55,7 +56,8 @@ def properties(cluster: Description) -> dict[str, str]:
     """Returns the cluster properties, named as the target release of Pacemaker expects."""
     settings = {
         "fencing-enabled": "true" if cluster.fenced else "false",
-        # Pacemaker sets this only once, and would keep the name of a previous cluster.
+        # Pacemaker copies the name from corosync only while this property is unset, and so would keep the
+        # name of a previous cluster.
         "cluster-name": cluster.name,
         "no-quorum-policy": "stop",
         "start-failure-is-fatal": "false",
@@ -67,12 +69,15 @@ def properties(cluster: Description) -> dict[str, str]:
         settings["fencing-timeout"] = "210s"
     if _uses_priority_fencing(cluster):
         settings["priority-fencing-delay"] = PRIORITY_DELAY
+    # Some properties were renamed, such as stonith-enabled. The first spelling is the one that the release
+    # prefers.
     return {
         spellings(name, cluster.targets.pacemaker)[0]: value for name, value in settings.items()
     }
 
 
 def defaults(cluster: Description) -> Settings:
+    """Returns the resource defaults (`rsc_defaults`)."""
     return cluster.workload.defaults if cluster.workload else _RESOURCE_DEFAULTS
 
 
@@ -82,8 +87,8 @@ def operation_defaults(cluster: Description) -> Settings:
 
 def elements(cluster: Description) -> Iterator[Element]:
     """Yields the resources and constraints, each after the elements that it refers to."""
-    fenced = [node.name for node in cluster.nodes] if cluster.fenced else []
-    yield from (_fence_device(cluster, node) for node in fenced)
+    fenced_nodes = [node.name for node in cluster.nodes] if cluster.fenced else []
+    yield from (_fence_device(cluster, node) for node in fenced_nodes)
     groups: dict[str, list[str]] = {}
     for address in cluster.addresses:
         resources = address_resources(cluster, address)
@@ -98,7 +103,8 @@ def elements(cluster: Description) -> Iterator[Element]:
     )
     if cluster.workload:
         yield from cluster.workload.elements
-    yield from (BanSpec(f"fence-{node}-elsewhere", f"fence-{node}", node) for node in fenced)
+    # Each fence device is banned from the node that it fences.
+    yield from (BanSpec(f"fence-{node}-elsewhere", f"fence-{node}", node) for node in fenced_nodes)
 
 
 def primitives(cluster: Description) -> list[PrimitiveSpec]:
@@ -106,6 +112,8 @@ def primitives(cluster: Description) -> list[PrimitiveSpec]:
 
 
 def _fence_device(cluster: Description, node: str) -> PrimitiveSpec:
+    """Returns the device that fences `node`. Parameters in the description take precedence over the
+    timeouts and delays that are added here."""
     agent = cluster.fencing.agent
     added, monitor_operation = dict[str, str](), monitor(60, 60)
     if _uses_cloud_fencing(cluster):
@@ -124,23 +132,29 @@ def _fence_device(cluster: Description, node: str) -> PrimitiveSpec:
 
 
 def _uses_cloud_fencing(cluster: Description) -> bool:
+    """Returns whether the fence agent calls the API of the cluster's cloud platform."""
     platform = PLATFORMS.get(cluster.platform)
     return platform is not None and cluster.fencing.agent in platform.fence_agents
 
 
 def _can_fence_each_other(cluster: Description) -> bool:
+    """Returns whether both sides of a split would fence: two nodes without a quorum device both keep
+    quorum."""
     return cluster.fenced and len(cluster.nodes) == 2 and cluster.device is None
 
 
 def _uses_priority_fencing(cluster: Description) -> bool:
-    """Returns whether to use priority-fencing-delay. It is not used if the description sets its own fencing
-    delays."""
-    parts = cluster.workload.elements if cluster.workload else ()
+    """Returns whether to use priority-fencing-delay, which Pacemaker has since 2.0.4. It needs a resource
+    with a priority, and is not used if the description sets its own fencing delays."""
+    workload_elements = cluster.workload.elements if cluster.workload else ()
     parameter_names = (
         key for node in cluster.nodes for key, _ in cluster.fencing.parameters_for(node.name)
     )
     return (
-        any(isinstance(part, PrimitiveSpec) and "priority" in part.meta for part in parts)
+        any(
+            isinstance(element, PrimitiveSpec) and "priority" in element.meta
+            for element in workload_elements
+        )
         and _can_fence_each_other(cluster)
         and cluster.targets.pacemaker.since("2.0.4")
         and not any(key.startswith("pcmk_delay") for key in parameter_names)
@@ -174,8 +188,9 @@ def _timeout(agent: str, action: str, minimum: int) -> str:
 
 _ADDRESS_OPERATIONS = (monitor(10, 20), *timeouts(start=20, stop=20))
 _NOT_STICKY = {"resource-stickiness": "0"}
-"""Meta attributes that turn off stickiness, which adds up in a group and would outweigh the promotion
-scores of a database."""
+"""Meta attributes that turn off the stickiness of a probe resource. The stickiness of a group is the sum
+over its members. As the group is colocated with the promoted instance of a database, a high sum would
+outweigh the agent's promotion scores and prevent a takeover."""
 _NODE_PREPARATIONS = {
     "aws": "On every instance, turn off the source/destination check, set up the AWS CLI for root,"
     " and allow it to describe and replace these routes.",
@@ -201,8 +216,12 @@ def address_resources(cluster: Description, floating: FloatingIp) -> tuple[Primi
         parameters["cidr_netmask"] = str(floating.prefix)
     if floating.nic:
         parameters["nic"] = floating.nic
-    address = PrimitiveSpec(floating.name, "ocf:heartbeat:IPaddr2", parameters, _ADDRESS_OPERATIONS)
-    return (address, _probe_resource(cluster, floating)) if floating.probe_port else (address,)
+    ip_resource = PrimitiveSpec(
+        floating.name, "ocf:heartbeat:IPaddr2", parameters, _ADDRESS_OPERATIONS
+    )
+    return (
+        (ip_resource, _probe_resource(cluster, floating)) if floating.probe_port else (ip_resource,)
+    )
 
 
 def _probe_resource(cluster: Description, floating: FloatingIp) -> PrimitiveSpec:
@@ -250,8 +269,9 @@ def _probe_instructions(cluster: Description, floating: FloatingIp) -> str:
     return "Install socat on every node."
 
 
-# Deliberate choices that rules warn about. The description has to state them explicitly, and the
-# generated files mention them. Any other finding is an error, and nothing is written.
+# Deliberate choices that rules warn about. The description has to state them explicitly, and the generated
+# files mention them. `files.generate` refuses any other finding in the generated files, and nothing is
+# written then.
 
 
 class Choice(NamedTuple):
@@ -266,6 +286,7 @@ class Choice(NamedTuple):
 
 
 def choices(cluster: Description) -> Iterator[Choice]:
+    """Yields the deliberate choices that the description makes."""
     if not cluster.fenced:
         yield _choice(
             'fencing.agent = "none"',
@@ -291,6 +312,7 @@ def choices(cluster: Description) -> Iterator[Choice]:
             "TOT015",
             "if that one network fails, the nodes lose each other",
         )
+    # With start-failure-is-fatal, one failed start bans a resource from its node, whatever the threshold.
     fatal = properties(cluster)["start-failure-is-fatal"] == "true"
     if fatal and "migration-threshold" in defaults(cluster):
         yield _choice(
@@ -298,10 +320,10 @@ def choices(cluster: Description) -> Iterator[Choice]:
             "OPS003",
             "it doesn't apply to starts: after one failed start, a resource leaves its node",
         )
-    implied = platform_of(cluster.fencing)
-    if cluster.platform == NONE and implied != NONE:
+    fencing_platform = platform_of(cluster.fencing)
+    if cluster.platform == NONE and fencing_platform != NONE:
         yield _choice(
-            f'cluster.platform is not "{implied}"',
+            f'cluster.platform is not "{fencing_platform}"',
             "CLD001 CLD002 CLD003 CLD004",
             "timeouts and addresses are not adapted to the provider: a pause of a machine can get it"
             " fenced, and a takeover can fail",

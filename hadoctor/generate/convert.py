@@ -44,16 +44,18 @@ def _part_configurations(part: embedded.EmbeddedPart, targets: Targets) -> Itera
 
 
 def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
-    """Returns a warning if the part has placeholders. There is none for a plain corosync.conf, crm file or
-    CIB, where the real program would also treat them as text."""
+    """Returns a warning at the first placeholder of a template or script in the part, if it has any. There
+    is none for a corosync.conf, crm file or CIB that is a whole file and not named like a template: the
+    real program would also treat such placeholders as text."""
     source, kind = part.source, part.kind
-    plain = kind != PCS and source.file is source and not is_template(source.name)
-    if plain or not may_have_placeholders(source.data, kind):
+    is_ordinary_file = kind != PCS and source.file is source and not is_template(source.name)
+    if is_ordinary_file or not may_have_placeholders(source.data, kind):
         return ()
     from hadoctor.collect.inputs.templates.placeholders import find_placeholders, masked, tags
 
     template_tags = list(tags(source.text))
     text = masked(source.text, template_tags)
+    # Each place is a pair of start and end offsets.
     places = find_placeholders(text, kind, template_tags)
     places += [(tag.start, tag.end) for tag in template_tags]
     why = "this and any other placeholders were converted as plain text"
@@ -67,13 +69,14 @@ def convert(configs: list[Convertible], to: str) -> Converted | None:
         return None
     first, *others = convertible
     converted = first.convert(to)
-    skipped = ((other.at, "not converted: another configuration begins here") for other in others)
+    skipped = ((config.at, "not converted: another configuration begins here") for config in others)
     return converted._replace(refusals=(*first.refusals, *converted.refusals, *skipped))
 
 
 # What can be converted, and what a conversion gives.
 
 Messages = tuple[tuple[Span, str], ...]
+"""Messages for the user, each with its place in the input."""
 
 
 class Converted(NamedTuple):
@@ -93,8 +96,12 @@ class Convertible(NamedTuple):
 
     at: Span
     forms: Collection[str]
+    """The names of the output formats, such as `json`."""
     convert: Callable[[str], Converted]
+    """Converts the configuration to the format with the given name."""
     refusals: Messages = ()
+    """Warnings that apply to every format; the function `convert` of this module adds them to the
+    result."""
 
 
 # Output formats for a corosync.conf.
@@ -133,7 +140,8 @@ def corosync_json(document: Document, target: Target) -> str:
 
 
 MAX_SECTION_DEPTH = 127
-"""The maximum depth of sections. A cmap path has at most 254 characters, and so cannot have more parts."""
+"""The maximum depth of sections. A cmap path has at most 254 characters, and each part of it takes at least
+one character and a dot."""
 
 
 def corosync_tree(document: Document, target: Target) -> str:
@@ -166,6 +174,7 @@ def describe_section_end(section: Section) -> str:
 
 
 def _decode(latin: str) -> str:
+    """Returns a text of the parser, which has one character per byte, decoded as UTF-8."""
     return shown(latin.encode("latin-1"))
 
 
@@ -177,14 +186,14 @@ COROSYNC_FORMS: dict[str, Callable[[Document, Target], str]] = {
 
 
 def corosync_configuration(source: Source, targets: Targets) -> Convertible:
-    def convert(to: str) -> Converted:
+    def convert_to(to: str) -> Converted:
         document = parse(source, targets.corosync)
         refusals = (
             (problem.at, problem.kind.value) for problem in document.problems if problem.refused
         )
         return Converted(COROSYNC_FORMS[to](document, targets.corosync), tuple(refusals))
 
-    return Convertible(source.span(0, 0), COROSYNC_FORMS, convert)
+    return Convertible(source.span(0, 0), COROSYNC_FORMS, convert_to)
 
 
 # Output formats for a Pacemaker configuration.
@@ -193,18 +202,20 @@ def corosync_configuration(source: Source, targets: Targets) -> Convertible:
 def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
     """Yields the Pacemaker configuration in a text, and each corosync.conf that its commands write."""
     at, loaded = source.span(0, 0), subject(source, kind, targets)
+    # An `Input` means that the text was not read. It keeps its kind if it was too large; otherwise it is in
+    # another notation, which `error` describes.
     if isinstance(loaded, Input):
         if loaded.kind == kind:
             raise TooLargeError(loaded.error)
-        foreign = Converted("", ((at, f"this is {loaded.error}"),))
-        yield Convertible(at, PACEMAKER_FORMS, lambda _: foreign)
+        refusal = Converted("", ((at, f"this is {loaded.error}"),))
+        yield Convertible(at, PACEMAKER_FORMS, lambda _: refusal)
         return
     file, model = loaded.facts.get(PacemakerFile), loaded.facts.get(Pacemaker)
     assert isinstance(file, PacemakerFile)
     pacemaker = model if isinstance(model, Pacemaker) else None
     missing = tuple(_omissions(file))
 
-    def convert(to: str) -> Converted:
+    def convert_to(to: str) -> Converted:
         if pacemaker is None:
             return Converted("", missing or ((at, "there is no <configuration> in it"),))
         schema = schema_version_of_cib(file.cib, targets) or schema_version_text(
@@ -214,8 +225,9 @@ def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Ite
         return converted._replace(refusals=(*missing, *converted.refusals))
 
     has_content = pacemaker and any(child.children for child in pacemaker.configuration.children)
+    # Commands that only write a corosync.conf have no Pacemaker configuration to convert.
     if has_content or missing or not file.confs:
-        yield Convertible(at, PACEMAKER_FORMS, convert)
+        yield Convertible(at, PACEMAKER_FORMS, convert_to)
     for conf, corosync_2 in file.confs:
         yield corosync_configuration(
             conf, targets.with_("corosync", "2.4") if corosync_2 else targets
@@ -253,15 +265,16 @@ def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
 
 def pacemaker_json(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the elements and their attributes as nested JSON."""
-    # Building from the leaves up avoids recursion. Input that is too deep is not a CIB and is not printed.
-    converted: dict[int, dict[str, Any]] = {}
+    # In reversed document order, children come before their parent, so the tree is built without recursion.
+    # json.dumps does recurse, but the XML parser has already rejected input that is too deep for a CIB.
+    json_by_id: dict[int, dict[str, Any]] = {}
     for element in reversed(list(configuration.walk())):
-        converted[id(element)] = {
+        json_by_id[id(element)] = {
             "element": element.tag,
             "attributes": {name: value.text for name, value in element.attributes.items()},
-            "content": [converted.pop(id(child)) for child in element.children],
+            "content": [json_by_id.pop(id(child)) for child in element.children],
         }
-    return Converted(json.dumps(converted[id(configuration)], indent=2, ensure_ascii=False) + "\n")
+    return Converted(json.dumps(json_by_id[id(configuration)], indent=2, ensure_ascii=False) + "\n")
 
 
 def pacemaker_tree(configuration: Element, targets: Targets, schema: str) -> Converted:
@@ -290,6 +303,8 @@ PACEMAKER_FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
     "json": pacemaker_json,
     "tree": pacemaker_tree,
 }
+"""The converter for each output format. All take the same arguments; the last is the version of the CIB's
+schema."""
 
 
 # A Pacemaker configuration as a shell script with pcs commands.

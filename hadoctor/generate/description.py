@@ -21,6 +21,7 @@ class Transport(NamedTuple):
 
     name: str
     links: int
+    """The maximum number of links."""
     encrypts: bool
 
 
@@ -80,8 +81,10 @@ class Workload(NamedTuple):
     addresses: tuple[FloatingIp, ...]
     """The floating IPs of the workload. Their resources are included in `elements`."""
     defaults: Settings
+    """The resource defaults (`rsc_defaults`)."""
     operation_defaults: Settings
     properties: Settings
+    """Cluster properties, which override those that every generated cluster gets."""
     ports: tuple[tuple[int, int], ...]
     """The ranges of TCP ports on which the nodes connect to each other."""
     preparations: tuple[str, ...]
@@ -114,6 +117,7 @@ class QuorumDeviceSpec(NamedTuple):
 
     host: str
     algorithm: str
+    """The algorithm of corosync-qdevice: ffsplit or lms."""
 
 
 class Description(NamedTuple):
@@ -125,6 +129,7 @@ class Description(NamedTuple):
     encrypted: bool = True
     device: QuorumDeviceSpec | None = None
     addresses: tuple[FloatingIp, ...] = ()
+    """The floating IPs, without those of the workload."""
     fencing: Fencing = Fencing(NONE)
     firewall: str = NONE
     open: tuple[str, ...] = ("tcp/22",)
@@ -132,17 +137,20 @@ class Description(NamedTuple):
     pcsd: bool = False
     """Whether the nodes can connect to each other's pcsd, the daemon of pcs."""
     time: str = "chrony"
+    """The time service: one of TIME_SERVICES."""
     time_servers: tuple[str, ...] = ()
     targets: Targets = DEFAULTS
     config_version: int = 1
     """config_version in corosync.conf: a node with a lower version than the others stops."""
     platform: str = NONE
+    """The cloud platform, such as aws, or "none"."""
     distribution: str = ""
     """One of DISTRIBUTIONS; empty if nothing depends on it."""
     workload: Workload | None = None
 
     @property
     def links(self) -> int:
+        """Returns the number of corosync links."""
         return len(self.nodes[0].addresses)
 
     @property
@@ -151,6 +159,7 @@ class Description(NamedTuple):
 
     @property
     def fenced(self) -> bool:
+        """Returns whether the cluster has fencing."""
         return self.fencing.agent != NONE
 
     @property
@@ -159,6 +168,7 @@ class Description(NamedTuple):
 
     @property
     def all_addresses(self) -> tuple[FloatingIp, ...]:
+        """Returns all floating IPs, including those of the workload."""
         return (*self.addresses, *(self.workload.addresses if self.workload else ()))
 
 
@@ -190,6 +200,7 @@ class GroupSpec(NamedTuple):
 
 class CloneSpec(NamedTuple):
     resource: str
+    """The id of the primitive that is cloned."""
     meta: Settings
 
     @property
@@ -211,28 +222,32 @@ class ColocationSpec(NamedTuple):
     score: str
     resource: str
     primary: str
+    """The resource that `resource` is placed relative to (`with-rsc`)."""
     primary_role: str = ""
 
 
 class OrderSpec(NamedTuple):
     id: str
     kind: str
+    """Mandatory or Optional."""
     first: tuple[str, str]
-    """Resource and action."""
+    """The resource and action that come first."""
     then: tuple[str, str]
+    """The resource and action that follow."""
     options: Settings = EMPTY
 
 
 Element = PrimitiveSpec | GroupSpec | CloneSpec | BanSpec | ColocationSpec | OrderSpec
+"""A resource or constraint of the configuration."""
 
 
 def assignments(settings: Settings) -> list[str]:
     return [f"{key}={value}" for key, value in settings.items()]
 
 
-def monitor(interval: int, timeout: int, **more: str) -> OpSpec:
+def monitor(interval: int, timeout: int, **attributes: str) -> OpSpec:
     """Returns a monitor operation. The times are in seconds."""
-    return OpSpec("monitor", {"interval": f"{interval}s", "timeout": f"{timeout}s", **more})
+    return OpSpec("monitor", {"interval": f"{interval}s", "timeout": f"{timeout}s", **attributes})
 
 
 def timeouts(**seconds: int) -> tuple[OpSpec, ...]:

@@ -52,28 +52,32 @@ class Generated(NamedTuple):
 
 
 def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
-    """Generates and checks the files of a cluster. `allow` has the codes of the rules to ignore."""
+    """Generates and checks the files of a cluster. `allow` has the codes of the rules to ignore.
+
+    The files are checked twice. The first check finds the accepted findings, for which suppression comments
+    are then added. Whatever the second check still finds is refused."""
     allowed = frozenset(allow)
     deliberate = tuple(choices(cluster))
     accepted_codes = frozenset().union(*(choice.codes for choice in deliberate))
     texts = _generate_texts(cluster)
     first_check = check_files(_encode_files(texts), cluster.targets)
-    # A file that the daemon rejects cannot be a deliberate choice.
+    # A finding for which the daemon rejects the file (`blocks`) does not count as a deliberate choice; only
+    # --allow accepts it.
     chosen = tuple(
         reported
         for reported in first_check.findings
         if reported.code in allowed
         or (reported.code in accepted_codes and reported.finding.blocks is None)
     )
-    marked = _add_suppressions(texts, chosen, deliberate)
-    marked["README.md"] = readme(
+    final_texts = _add_suppressions(texts, chosen, deliberate)
+    final_texts["README.md"] = readme(
         cluster,
         deliberate,
         [reported for reported in chosen if reported.code in allowed],
         _codes_expected_on_nodes(chosen),
     )
-    final_check = check_files(_encode_files(marked), cluster.targets)
-    return Generated(_encode_files(marked), chosen, final_check.findings, final_check.broken)
+    final_check = check_files(_encode_files(final_texts), cluster.targets)
+    return Generated(_encode_files(final_texts), chosen, final_check.findings, final_check.broken)
 
 
 def _codes_expected_on_nodes(chosen: tuple[Reported, ...]) -> list[str]:
@@ -124,24 +128,27 @@ def _add_suppressions(
     texts: dict[str, str], chosen: tuple[Reported, ...], deliberate: tuple[Choice, ...]
 ) -> dict[str, str]:
     """Adds comments about deliberate choices to the files, which also silence the rules."""
-    marked = dict(texts)
+    final_texts = dict(texts)
     for name in ("corosync.conf", "cluster.crm"):
         file_codes = {
             reported.code for reported in chosen if reported.finding.at.source.name.endswith(name)
         }
-        # The crm shell crashes on two dashes in a comment.
+        # If several choices have the same code, the first one wins. A code without a choice comes from
+        # --allow. Its comment does not name that option, as the crm shell crashes on two dashes in a
+        # comment.
         setting_by_code = {
             code: choice.words for choice in reversed(deliberate) for code in choice.codes
         }
         reasons: dict[str, list[str]] = {}
+        # Groups the codes by reason, for one comment each.
         for code in sorted(file_codes):
             reasons.setdefault(setting_by_code.get(code, "on the command line"), []).append(code)
         lines = [
             f"# hadoctor: ignore-file[{', '.join(codes)}] chosen: {reason}\n"
             for reason, codes in reasons.items()
         ]
-        marked[name] = "".join(lines) + texts[name]
-    return marked
+        final_texts[name] = "".join(lines) + texts[name]
+    return final_texts
 
 
 # Checks the generated files with the rules before they are written.
@@ -152,6 +159,7 @@ class FileCheck(NamedTuple):
 
     findings: tuple[Reported, ...]
     broken: tuple[str, ...] = ()
+    """Why files could not be read, or rules failed to run."""
 
 
 def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
@@ -183,7 +191,7 @@ _FIREWALL_PROGRAMS = {
     "firewalld": ("firewall-cmd",),
 }
 _BOOT_FILE_TOOLS = {"nftables": ("nft",), "iptables": ("iptables", "ip6tables")}
-"""The tools of the firewall managers whose rules are loaded from files."""
+"""The values of `BootFile.tool` for each firewall manager whose rules are loaded from files."""
 
 
 def install_script(cluster: Description, node: NodeSpec) -> str:
@@ -192,7 +200,7 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
         *_FIREWALL_PROGRAMS[cluster.firewall],
         *(("corosync-qdevice",) if cluster.device else ()),
     )
-    files = [
+    boot_files = [
         boot_file
         for boot_file in BOOT_FILES
         if boot_file.tool in _BOOT_FILE_TOOLS.get(cluster.firewall, ())
@@ -208,14 +216,16 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
         "CHRONY": "yes" if cluster.time == "chrony" else "",
         "FIREWALL": cluster.firewall,
         "BOOT_FILES": " ".join(
-            f"{file.tool}:{file.unit}:{file.path}:{file.plugin}" for file in files
+            f"{file.tool}:{file.unit}:{file.path}:{file.plugin}" for file in boot_files
         ),
-        "BOOT_PACKAGES": _describe_packages(files),
+        "BOOT_PACKAGES": _describe_packages(boot_files),
         "FIREWALL_UNITS": " ".join(FIREWALL_UNITS),
         "SETTINGS": " ".join(settings_files("corosync")),
         "CHRONY_FILES": " ".join(CHRONY_FILES),
         "CHRONY_UNITS": " ".join(CHRONY_UNITS),
-        "OWN_UNITS": " ".join(dict.fromkeys([cluster.firewall, *(file.unit for file in files)])),
+        "OWN_UNITS": " ".join(
+            dict.fromkeys([cluster.firewall, *(file.unit for file in boot_files)])
+        ),
         "OPEN": " ".join(cluster.open),
         "UNITS": " ".join(units),
         "DEVICE": cluster.device.host if cluster.device else "",
@@ -230,13 +240,13 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
     return "\n".join(head) + "\n" + read_text(str(INSTALL_SCRIPT))
 
 
-def _describe_packages(files: list[BootFile]) -> str:
+def _describe_packages(boot_files: list[BootFile]) -> str:
     """Returns, in words, the package that loads these files on each distribution."""
     packages = {
         distribution.name: boot_file.package
         for distribution in DISTRIBUTIONS
         for boot_file in distribution.boot_files
-        if boot_file in files
+        if boot_file in boot_files
     }
     return ", ".join(f"{package} on {name}" for name, package in packages.items())
 
@@ -246,6 +256,7 @@ def _describe_packages(files: list[BootFile]) -> str:
 
 MANIFEST_NAME = "SHA256SUMS"
 _MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
+"""A checksum (group 1) and a file name without any folder (group 2)."""
 
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
@@ -283,6 +294,7 @@ def plan_changes(
     sums = parse_manifest(old_manifest)
 
     def is_generated(name: str) -> bool:
+        """Returns whether an existing file is as an earlier run wrote it, or as this run would write it."""
         data = existing[name]
         return data is not None and (digest(data) == sums.get(name) or data == files.get(name))
 
@@ -301,13 +313,14 @@ Read = Callable[[str], str | None]
 """Reads a file relative to the root of the node; None if it cannot be read."""
 
 _INSTALL_PATHS = {
-    # On Proxmox VE the file in /etc/corosync is a copy of the first one.
+    # On Proxmox VE, /etc/corosync/corosync.conf is only a copy of the file in /etc/pve, so that one comes
+    # first.
     "corosync.conf": (PROXMOX_CONF[1:], "etc/corosync/corosync.conf"),
     "chrony.conf": tuple(path[1:] for path in CHRONY_FILES),
     "hosts": ("etc/hosts",),
 }
-"""The possible paths of each file, relative to the root of the node. The last path is used if none
-exists."""
+"""The possible paths of each file, relative to the root of the node; `[1:]` removes the leading slash. The
+last path is used if none exists."""
 _TOOL_BY_RULES_FILE = {"nftables.conf": "nft", "rules.v4": "iptables", "rules.v6": "ip6tables"}
 _UNIT_FOLDERS = ("etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system")
 """systemd's folders for units, in order of precedence."""
@@ -317,21 +330,19 @@ def install_path(name: str, read: Read) -> str | None:
     """Returns the path of a generated file on the node; None if the file is not installed as a file."""
     if name in _TOOL_BY_RULES_FILE:
         return _boot_file(_TOOL_BY_RULES_FILE[name], read)
-    places = _INSTALL_PATHS.get(name)
-    return (
-        next((place for place in places if read(place) is not None), places[-1]) if places else None
-    )
+    paths = _INSTALL_PATHS.get(name)
+    return next((path for path in paths if read(path) is not None), paths[-1]) if paths else None
 
 
 def _boot_file(tool: str, read: Read) -> str:
     """Returns the rules file that a service of the node loads at boot; without such a service, any existing
-    rules file."""
-    files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
-    for file in files:
+    rules file, or else the first known one. The path has no leading slash."""
+    boot_files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
+    for file in boot_files:
         if any(mentions_path(text, file.path) for text in _loader_texts(file, read)):
             return file.path[1:]
-    existing = (file.path[1:] for file in files if read(file.path[1:]) is not None)
-    return next(existing, files[0].path[1:])
+    existing = (file.path[1:] for file in boot_files if read(file.path[1:]) is not None)
+    return next(existing, boot_files[0].path[1:])
 
 
 def _loader_texts(file: BootFile, read: Read) -> Iterator[str]:
@@ -353,7 +364,8 @@ def installed_content(name: str, data: bytes, before: bytes) -> bytes:
 
 
 def _merge_hosts(data: bytes, before: bytes) -> bytes:
-    """Adds the nodes to a hosts file, and removes the entries that map them to loopback addresses."""
+    """Adds the nodes from the generated hosts file `data` to the node's hosts file `before`, and removes
+    the entries that map them to loopback addresses."""
     text = before.decode("latin-1")
     wanted = [
         (address, name)
@@ -377,6 +389,7 @@ def _merge_hosts(data: bytes, before: bytes) -> bytes:
 
 
 def _hosts_entries(text: str) -> list[tuple[str, str]]:
+    """Returns a pair of address and name for each name in a hosts file."""
     rows = [re.sub(r"#.*", "", line).split() for line in text.split("\n")]
     return [(row[0], name) for row in rows for name in row[1:]]
 
@@ -389,14 +402,16 @@ def _is_loopback(address: str) -> bool:
 # that of the other nodes stops.
 
 _CONFIG_VERSION = re.compile(rb"^([ \t]*config_version:[ \t]*)(\d+)", re.MULTILINE)
+"""Matches the key with its spacing (group 1) and the number (group 2)."""
 
 
 def raise_config_version(conf: bytes, before: bytes) -> bytes:
-    """Returns corosync.conf with a higher config_version than the earlier file, or at least the same
-    version if only comments differ."""
+    """Returns corosync.conf with a higher config_version than the earlier file `before`, or at least the
+    same version if only comments differ."""
     new, old = _CONFIG_VERSION.search(conf), _CONFIG_VERSION.search(before)
     if new is None or old is None:
         return conf
+    # The comparison adds 1 to the old version if the files differ.
     minimum = min(
         int(old[2]) + (_significant_lines(conf) != _significant_lines(before)), MAX_CONFIG_VERSION
     )
@@ -404,5 +419,6 @@ def raise_config_version(conf: bytes, before: bytes) -> bytes:
 
 
 def _significant_lines(conf: bytes) -> list[bytes]:
+    """Returns the lines of a corosync.conf without comments, and without the number of config_version."""
     lines = _CONFIG_VERSION.sub(rb"\1", conf).splitlines()
     return [line for line in lines if not line.lstrip().startswith(b"#")]

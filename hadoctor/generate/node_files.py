@@ -43,6 +43,7 @@ def _totem(cluster: Description) -> Lines:
         yield "    crypto_cipher: aes256"
         yield "    crypto_hash: sha256"
     elif cluster.transport == "knet" or cluster.corosync_2:
+        # udpu in corosync 3 cannot encrypt, so only the other cases need encryption turned off.
         yield "    crypto_cipher: none"
         yield "    crypto_hash: none"
     if cluster.corosync_2:
@@ -61,7 +62,7 @@ def _rings(cluster: Description) -> Lines:
     for ring in range(cluster.links):
         yield "    interface {"
         yield f"        ringnumber: {ring}"
-        # With multicast, a ring also uses the port below its own.
+        # With multicast, a ring also uses the port below its own, so the ports of the rings are two apart.
         yield f"        mcastport: {DEFAULT_PORT + 2 * ring}"
         yield "    }"
 
@@ -88,6 +89,7 @@ def _quorum(cluster: Description) -> Lines:
     yield "    provider: corosync_votequorum"
     count = len(cluster.nodes)
     if cluster.device:
+        # ffsplit needs exactly one vote. With lms, the device and a single node together must have quorum.
         votes = 1 if cluster.device.algorithm == "ffsplit" else count - 1
         yield "    device {"
         yield "        model: net"
@@ -101,6 +103,8 @@ def _quorum(cluster: Description) -> Lines:
         # This implies wait_for_all: if both nodes were stopped, neither starts alone.
         yield "    two_node: 1"
     elif count % 2 == 0:
+        # An even number of nodes can split into equal halves; the half with the lowest node id then
+        # continues.
         yield "    auto_tie_breaker: 1"
         yield "    auto_tie_breaker_node: lowest"
         yield "    wait_for_all: 1"
@@ -167,15 +171,17 @@ def firewall_files(cluster: Description, corosync: Corosync) -> dict[str, str]:
 def incoming_traffic(corosync: Corosync, *, pcsd: bool = False) -> tuple[PeerFlow, ...]:
     """Returns the kinds of packets that any node receives from the others."""
     hosts = [Host(node) for node in corosync.nodes]
-    sent = [packet for host in hosts for packet in packets(corosync, host)]
-    sent += [
+    all_packets = [packet for host in hosts for packet in packets(corosync, host)]
+    all_packets += [
         packet
         for host in hosts
         for packet in other_service_packets(corosync, host, pcsd=pcsd, dlm=False)
     ]
     # Packets from a node to itself arrive on lo, which every ruleset here accepts.
     return group_flows(
-        packet for packet in sent if packet.direction is Direction.IN and packet.interface != "lo"
+        packet
+        for packet in all_packets
+        if packet.direction is Direction.IN and packet.interface != "lo"
     )
 
 
@@ -193,12 +199,15 @@ def _join_lines(lines: Lines) -> str:
 
 
 def _accept_rules(
-    gate: PeerFlow, tool: str, table: str = "", chain: str = ""
+    flow: PeerFlow, tool: str, table: str = "", chain: str = ""
 ) -> tuple[AcceptRule, ...]:
     """Returns the rules with which a firewall tool accepts one kind of packet."""
+    # Reuses the code that builds rules for repairs, which asks for the chain that blocks the packets. For
+    # firewalld it also needs a zone, but any name will do: `_firewalld` uses only the text of the rule, and
+    # its script finds the real zone on the node.
     place = BlockingChain(Manager(tool), table, chain)
     return accept_rules(
-        place, gate, zone="of the link" if tool == "firewalld" else "", tag=RULE_TAG
+        place, flow, zone="of the link" if tool == "firewalld" else "", tag=RULE_TAG
     )
 
 
@@ -220,12 +229,13 @@ def _nftables(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     yield '        iif "lo" accept'
     yield "        ct state established,related accept"
     yield "        meta l4proto { icmp, ipv6-icmp } accept"
-    # A DHCPv6 server answers a multicast, so the kernel does not treat its answer as a reply.
+    # Accepts DHCPv6 answers. The request goes to a multicast address, so the kernel does not treat the
+    # server's answer as a reply.
     yield "        ip6 saddr fe80::/10 ip6 daddr fe80::/10 udp sport 547 udp dport 546 accept"
     for protocol, port in _public_ports(cluster):
         yield f"        {protocol} dport {port} accept"
-    for gate in flows:
-        for accept in _accept_rules(gate, "nft", "inet filter", "input"):
+    for flow in flows:
+        for accept in _accept_rules(flow, "nft", "inet filter", "input"):
             yield f'        {" ".join(accept.rule)} comment "{accept.tag}"'
     yield "    }"
     yield "}"
@@ -243,13 +253,14 @@ def _iptables(cluster: Description, flows: tuple[PeerFlow, ...], family: int) ->
     yield "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT"
     yield f"-A INPUT -p {icmp} -j ACCEPT"
     if family == 6:
+        # Accepts DHCPv6 answers, as in `_nftables`.
         yield "-A INPUT -s fe80::/10 -d fe80::/10 -p udp -m udp --sport 547 --dport 546 -j ACCEPT"
     for protocol, port in _public_ports(cluster):
         yield f"-A INPUT -p {protocol} -m {protocol} --dport {port} -j ACCEPT"
-    for gate in flows:
-        if gate.peer.family == family:
+    for flow in flows:
+        if flow.peer.family == family:
             tool = "iptables" if family == 4 else "ip6tables"
-            for accept in _accept_rules(gate, tool, "ip filter", "INPUT"):
+            for accept in _accept_rules(flow, tool, "ip filter", "INPUT"):
                 yield f"-A INPUT {' '.join(accept.rule)}"
     yield "COMMIT"
 
@@ -274,12 +285,13 @@ def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     yield "}"
     for protocol, port in _public_ports(cluster):
         yield f"rule 'ufw allow {port}/{protocol}' allow {port}/{protocol}"
-    for gate in flows:
+    for flow in flows:
         shown = (
-            f"ufw allow from {gate.peer} to any port {gate.ports(':')} proto {gate.protocol}"
+            f"ufw allow from {flow.peer} to any port {flow.ports(':')} proto {flow.protocol}"
             f" comment '{RULE_TAG}'"
         )
-        for accept in _accept_rules(gate, "ufw"):
+        for accept in _accept_rules(flow, "ufw"):
+            # `do` is the whole command; the script's function `rule` adds the word `ufw` itself.
             yield f'rule "{shown}" {shlex.join(accept.do[1:])}'
     yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
     yield '[ -z "$check" ] || exit 1'
@@ -303,9 +315,10 @@ def _firewalld(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     for protocol, port in _public_ports(cluster):
         for scope in (" --permanent", ""):
             yield f"rule port={port}/{protocol}{scope}"
-    for gate in flows:
-        yield f"zone=$(zone_to {gate.peer})"
-        for accept in _accept_rules(gate, "firewalld"):
+    for flow in flows:
+        yield f"zone=$(zone_to {flow.peer})"
+        for accept in _accept_rules(flow, "firewalld"):
             scope = " --permanent" if accept.permanent else ""
+            # For firewalld, `rule` has a single word, the rich rule.
             words = shlex.quote(f"rich-rule={accept.rule[0]}")
             yield f'rule {words}{scope} --zone="$zone"'

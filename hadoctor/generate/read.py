@@ -52,6 +52,7 @@ OPEN_PORT = Form(
     ).fullmatch,
     "protocol and port, e.g. tcp/443",
 )
+"""A protocol and a port from 1 to 65535."""
 MAX_CONFIG_VERSION = 2**31 - 1
 MAX_CLUSTER_NAME_LENGTH = 15
 """The maximum length of a cluster name, because of dlm and the file systems that use it."""
@@ -97,14 +98,14 @@ def _read_description(values: Values, data: dict[str, Any]) -> Description:
     nodes = read_nodes(values, data.get("nodes", []), transport)
     fencing = read_fencing(values, data.get("fencing"), nodes)
     platform = _read_platform(values, data, fencing)
-    addresses = AddressReader(values, nodes, platform)
+    address_reader = AddressReader(values, nodes, platform)
     cluster = Description(
         name=name,
         nodes=nodes,
         transport=transport.name,
         encrypted=encrypted,
         device=_read_quorum_device(values, data.get("quorum", {}), nodes),
-        addresses=read_addresses(values, data.get("addresses", []), nodes, addresses),
+        addresses=read_addresses(values, data.get("addresses", []), nodes, address_reader),
         fencing=fencing,
         firewall=values.word(host, ("host", "firewall"), FIREWALLS, NONE),
         open=values.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
@@ -116,11 +117,12 @@ def _read_description(values: Values, data: dict[str, Any]) -> Description:
         platform=platform,
         distribution=distribution,
     )
-    cluster = cluster._replace(workload=read_workload(values, data, cluster, addresses))
+    cluster = cluster._replace(workload=read_workload(values, data, cluster, address_reader))
     if not values.problems:
         _check_rings(values, cluster)
         _check_instance_ids(values, cluster)
         _check_unique_ids(values, cluster)
+    # The firewall must let the health probes of a cloud's load balancer in.
     probes = (
         f"tcp/{floating.probe_port}" for floating in cluster.all_addresses if floating.probe_port
     )
@@ -130,16 +132,20 @@ def _read_description(values: Values, data: dict[str, Any]) -> Description:
 
 
 def _read_platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
-    """Returns the cloud platform. It defaults to the fence agent's platform only if there is a workload:
-    other descriptions may have been written without a platform, and lack the keys that an address needs
-    there."""
+    """Returns the cloud platform.
+
+    Only with a workload does it default to the platform of the fence agent. Other descriptions may have
+    been written without a platform in mind, and would then be rejected because their floating IPs lack the
+    keys that the platform needs, such as `probe_port`."""
     path = ("cluster", "platform")
-    implied = platform_of(fencing)
-    default = implied if WORKLOADS.keys() & data.keys() else NONE
+    fencing_platform = platform_of(fencing)
+    default = fencing_platform if WORKLOADS.keys() & data.keys() else NONE
     table = values.table(data.get("cluster", {}), ("cluster",))
     platform = values.word(table, path, (*PLATFORMS, NONE), default)
-    if NONE not in (platform, implied) and platform != implied:
-        values.report_value(path, f"{fencing.agent} fences on {implied}, not on {platform}")
+    if NONE not in (platform, fencing_platform) and platform != fencing_platform:
+        values.report_value(
+            path, f"{fencing.agent} fences on {fencing_platform}, not on {platform}"
+        )
     return platform
 
 
@@ -148,6 +154,7 @@ def _check_rings(values: Values, cluster: Description) -> None:
         values.report_value(
             ("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings"
         )
+    # Either the platform or the fence agent shows that the cluster is in a cloud.
     if cluster.transport == "udp" and {cluster.platform, platform_of(cluster.fencing)} != {NONE}:
         values.report_value(
             ("cluster", "transport"), "udp needs multicast, which clouds lack; use udpu"
@@ -157,6 +164,8 @@ def _check_rings(values: Values, cluster: Description) -> None:
 def _check_instance_ids(values: Values, cluster: Description) -> None:
     """Checks that each node has an instance id for fencing on AWS, which does not know the node names."""
     for node in cluster.nodes if cluster.platform == platform_of(cluster.fencing) == "aws" else ():
+        # Only the node's own parameters count, as each node has another id. `port` is the old name of
+        # `plug`.
         if not {"plug", "port"} & dict(dict(cluster.fencing.nodes).get(node.name, ())).keys():
             values.report_key(
                 ("fencing", "nodes", node.name),
@@ -166,6 +175,7 @@ def _check_instance_ids(values: Values, cluster: Description) -> None:
 
 def _check_unique_ids(values: Values, cluster: Description) -> None:
     """Checks that the names in the description differ from the generated ids."""
+    # `op-options` is the id of the operation defaults, which only a workload has.
     ids = Counter(["op-options"] if cluster.workload else [])
     ids.update(element.id for element in elements(cluster))
     ids.update(node.name for node in cluster.nodes)
@@ -226,6 +236,7 @@ def _read_quorum_device(
         if "algorithm" in table:
             values.report_key(("quorum", "algorithm"), "an algorithm without a device")
         return None
+    # Validates the host as a list of one item: unlike `text`, `texts` also rejects an empty string.
     (host,) = values.texts({"device": [table["device"]]}, ("quorum", "device"), HOST, ("",))
     if host in {node.name for node in nodes} | {
         str(address) for node in nodes for address in node.addresses
@@ -241,10 +252,11 @@ def _read_quorum_device(
 
 
 class Release(NamedTuple):
-    """A release of a distribution."""
+    """A release of a distribution, with the series of the cluster programs that it ships."""
 
     title: str
     distribution: str
+    """The family of the distribution: one of DISTRIBUTIONS."""
     series: Mapping[str, tuple[str, ...]]
     """The release series of each program across the service packs; the first is the default."""
 
@@ -266,6 +278,7 @@ def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple
     name = ""
     if "distribution" in host:
         name = values.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
+    # A mere family, or no distribution at all, does not restrict the series.
     release = RELEASES.get(name, Release(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
         values.report_value(
@@ -279,19 +292,20 @@ def _read_targets(values: Values, value: object, release: Release) -> Targets:
     targets = DEFAULTS
     table = values.table(value, ("versions",))
     values.keys(table, ("versions",), tuple(PROGRAMS))
-    for program, known in PROGRAMS.items():
+    for program, known_series in PROGRAMS.items():
         path, shipped = ("versions", program), release.series.get(program, ())
         if program not in table and not shipped:
             continue
         default = shipped[0] if shipped else getattr(DEFAULTS, program).name
-        word = values.word(table, path, tuple(known), default)
-        if shipped and word not in shipped:
+        series = values.word(table, path, tuple(known_series), default)
+        if shipped and series not in shipped:
             values.report_value(
-                path, f"{release.title} has {program} {' or '.join(shipped)}, not {word}"
+                path, f"{release.title} has {program} {' or '.join(shipped)}, not {series}"
             )
-            word = default
-        targets = targets.with_(program, word)
-    # The nodes may run any release of the series, and older ones ignore unknown names.
+            series = default
+        targets = targets.with_(program, series)
+    # The nodes may run any release of Pacemaker's series, and its older releases ignore the option names
+    # that later ones introduced. So the files are written for the first release of the series.
     return targets._replace(pacemaker=targets.pacemaker.first)
 
 
@@ -307,17 +321,19 @@ WORKLOADS = {
 
 
 def read_workload(
-    values: Values, data: dict[str, Any], cluster: Description, addresses: AddressReader
+    values: Values, data: dict[str, Any], cluster: Description, address_reader: AddressReader
 ) -> Workload | None:
     names = [name for name in data if name in WORKLOADS]
     if not names:
         return None
     name, *others = names
-    for other in others:
+    for other_name in others:
         values.report_key(
-            (other,), f"[{name}] and [{other}] need different defaults: describe a cluster for each"
+            (other_name,),
+            f"[{name}] and [{other_name}] need different defaults: describe a cluster for each",
         )
     table = values.table(data[name], (name,))
     if table is not data[name]:
+        # `Values.table` has reported that the value is not a table, and returned an empty one instead.
         return None
-    return WORKLOADS[name](WorkloadTable(values, table, (name,), addresses), cluster)
+    return WORKLOADS[name](WorkloadTable(values, table, (name,), address_reader), cluster)

@@ -18,7 +18,7 @@ from hadoctor.generate.values import Form, Path, Values, is_address
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS
 from hadoctor.model.distributions import PLATFORMS
-from hadoctor.model.pacemaker.agents import agent as known_agent
+from hadoctor.model.pacemaker.agents import agent
 
 # Reads the nodes of a description, and checks each one and their consistency.
 
@@ -66,7 +66,8 @@ def read_nodes(values: Values, value: object, transport: Transport) -> tuple[Nod
                 at, f"{limit_text}, but node '{name}' has {len(literals)} addresses"
             )
         valid = tuple(literal for literal in literals if literal is not None)
-        # If one address is invalid, the next one must not take its link.
+        # The position of an address is its link number. Leaving out an invalid one would move the next ones
+        # to the wrong links and cause false errors, so the node then gets no addresses at all.
         nodes.append(
             NodeSpec(name, node_id or number + 1, valid if len(valid) == len(listed) else ())
         )
@@ -90,9 +91,9 @@ def _check_unique(values: Values, nodes: Sequence[NodeSpec]) -> None:
         ids.add(node.id)
         for link, literal in enumerate(node.addresses):
             if literal in addresses:
-                other = addresses[literal]
+                owner = addresses[literal]
                 values.report_value(
-                    (*path, "addresses", link), f"{literal} is already an address of '{other}'"
+                    (*path, "addresses", link), f"{literal} is already an address of '{owner}'"
                 )
             addresses[literal] = node.name
 
@@ -155,12 +156,15 @@ class AddressReader:
     def __init__(self, values: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
         self._values = values
         self._platform = platform
+        # The addresses in use, each with the words that end the error message "10.0.0.1 is …".
         self._used = {
             address: f"the address of '{node.name}'" for node in nodes for address in node.addresses
         }
+        # The name of the floating IP that has each probe port.
         self._ports: dict[int, str] = {}
 
     def read(self, table: dict[str, Any], path: Path, name: str) -> FloatingIp | None:
+        """Returns the floating IP that a table describes; None if its `ip` is missing or invalid."""
         values, platform = self._values, self._platform
         _check_platform_keys(values, table, path, platform)
         if "ip" not in table:
@@ -185,8 +189,8 @@ class AddressReader:
                 values.report_value((*path, "prefix"), f"the prefix must be 32 on {platform}")
             prefix = 32
         nic = values.text(table, (*path, "nic"), _NIC, "")
-        tables = values.text(table, (*path, "routing_table"), _ROUTING_TABLES, "")
-        return FloatingIp(name, literal, prefix, nic, probe_port=port, routing_table=tables)
+        routing_tables = values.text(table, (*path, "routing_table"), _ROUTING_TABLES, "")
+        return FloatingIp(name, literal, prefix, nic, probe_port=port, routing_table=routing_tables)
 
 
 def _check_platform_keys(values: Values, table: dict[str, Any], path: Path, platform: str) -> None:
@@ -206,13 +210,15 @@ def read_addresses(
     addresses: list[FloatingIp] = []
     tables = values.tables(value, ("addresses",))
     # If a group has several addresses, it is enough to give the services for one of them.
-    served = [table["group"] for table in tables if "group" in table and "services" in table]
+    groups_with_services = [
+        table["group"] for table in tables if "group" in table and "services" in table
+    ]
     names = _UniqueNames(values, nodes)
     for number, table in enumerate(tables):
         path: Path = ("addresses", number)
         values.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
         name = values.text(table, (*path, "name"), ID, f"vip{number + 1}")
-        if "services" not in table and table.get("group") not in served:
+        if "services" not in table and table.get("group") not in groups_with_services:
             values.report_key(
                 path,
                 f"no service given for address '{name}': set services = [{{ agent = \"systemd:haproxy\" }}],"
@@ -235,7 +241,8 @@ class _UniqueNames:
 
     def __init__(self, values: Values, nodes: Sequence[NodeSpec]) -> None:
         self._values = values
-        # The ids of fence devices, their constraints, and the settings.
+        # The ids that the generated configuration uses itself: for the sets of properties and resource
+        # defaults, and for each node's fence device and its ban.
         self._used = {"cib-bootstrap-options", "rsc-options"}
         for node in nodes:
             self._used |= {node.name, f"fence-{node.name}", f"fence-{node.name}-elsewhere"}
@@ -245,14 +252,15 @@ class _UniqueNames:
     def register(self, path: Path, name: str, group: str, services: Sequence[ServiceSpec]) -> None:
         """Registers the names of an address, its group and its services, and reports any conflict."""
         resource_names = (name, *(service.name for service in services))
-        for identity in resource_names if group in self._groups else (*resource_names, group):
-            if identity in self._used:
-                self._values.report_key(path, f"the name '{identity}' is used twice")
-            if identity in _CRM_KEYWORDS:
+        # Several addresses may share a group, so its name only counts the first time.
+        for element_id in resource_names if group in self._groups else (*resource_names, group):
+            if element_id in self._used:
+                self._values.report_key(path, f"the name '{element_id}' is used twice")
+            if element_id in _CRM_KEYWORDS:
                 self._values.report_key(
-                    path, f"'{identity}' cannot be a name: it is a crm shell keyword"
+                    path, f"'{element_id}' cannot be a name: it is a crm shell keyword"
                 )
-            self._used.add(identity)
+            self._used.add(element_id)
         self._groups.add(group)
         for unit in filter(None, (service.unit for service in services)):
             if unit in self._units:
@@ -270,11 +278,12 @@ def _read_services(values: Values, value: object, path: Path) -> tuple[ServiceSp
         values.keys(table, service_path, ("name", "agent", "parameters"))
         if "agent" not in table:
             values.report_key(service_path, "the service needs an agent, such as systemd:haproxy")
-        agent = values.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
-        default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
+        # The default only stands in after an error, so that reading can continue.
+        agent_name = values.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
+        default = re.sub(r"[^\w.-]", "-", agent_name.rpartition(":")[2])
         name = values.text(table, (*service_path, "name"), ID, default)
         parameters = values.parameters(table.get("parameters", {}), (*service_path, "parameters"))
-        services.append(ServiceSpec(name, agent, parameters))
+        services.append(ServiceSpec(name, agent_name, parameters))
     return tuple(services)
 
 
@@ -305,7 +314,7 @@ def read_fencing(values: Values, value: object, nodes: Sequence[NodeSpec]) -> Fe
         values.report_key(
             _FENCING_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"'
         )
-    agent = values.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
+    agent_name = values.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
     common = values.parameters(table.get("parameters", {}), (*_FENCING_PATH, "parameters"))
     node_tables = values.table(table.get("nodes", {}), (*_FENCING_PATH, "nodes"))
     values.keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
@@ -313,10 +322,11 @@ def read_fencing(values: Values, value: object, nodes: Sequence[NodeSpec]) -> Fe
         (name, values.parameters(node_table, (*_FENCING_PATH, "nodes", name)))
         for name, node_table in node_tables.items()
     )
-    fencing = Fencing(agent, common, by_node)
+    fencing = Fencing(agent_name, common, by_node)
     if table.get("agent") == NONE and (common or by_node):
         values.report_value((*_FENCING_PATH, "agent"), "parameters without a fence agent")
-    # Invalid parameters are not missing.
+    # An invalid parameter was reported and left out above. The check for missing parameters would report it
+    # again, so it only runs if there was no error.
     for node in nodes if len(values.problems) == earlier_problems else ():
         _check_fence_device(values, fencing, node.name)
     return fencing
@@ -343,25 +353,26 @@ def _check_fence_device(values: Values, fencing: Fencing, name: str) -> None:
         values.report_key(at, f"{fencing.agent} needs {names} for '{name}'")
 
 
-def _required_parameters(agent: str) -> Iterator[tuple[str, ...]]:
+def _required_parameters(agent_name: str) -> Iterator[tuple[str, ...]]:
     """Yields the required parameters according to the agent's metadata, each with its old name. `ip` counts
     as required: many agents do not mark it so, but fail without it."""
-    metadata = known_agent("stonith", "", agent)
+    metadata = agent("stonith", "", agent_name)
     for parameter in metadata.parameters.values() if metadata else ():
         needed = parameter.required or (parameter.name == "ip" and parameter.default is None)
         if (
             needed
             and not parameter.deprecated
             and parameter.name not in _PASSED_BY_PACEMAKER
-            and not _is_obsolete(agent, parameter.name)
+            and not _is_obsolete(agent_name, parameter.name)
         ):
             yield (
                 (parameter.name, parameter.obsoletes) if parameter.obsoletes else (parameter.name,)
             )
 
 
-def _is_obsolete(agent: str, name: str) -> bool:
-    metadata = known_agent("stonith", "", agent)
+def _is_obsolete(agent_name: str, name: str) -> bool:
+    """Returns whether `name` is the old name of another parameter of the agent."""
+    metadata = agent("stonith", "", agent_name)
     return metadata is not None and any(
         parameter.obsoletes == name for parameter in metadata.parameters.values()
     )

@@ -86,8 +86,9 @@ def _preparations(cluster: Description) -> Lines:
 
 def _wrap(text: str) -> list[str]:
     """Wraps a text, but keeps each command on one line so that it can be copied."""
-    joined = re.sub(r"`[^`]*`", lambda command: command[0].replace(" ", "\0"), text)
-    lines = textwrap.wrap(joined, 100, break_long_words=False, break_on_hyphens=False)
+    # Spaces within backticks temporarily become NUL characters, at which textwrap does not break.
+    protected = re.sub(r"`[^`]*`", lambda command: command[0].replace(" ", "\0"), text)
+    lines = textwrap.wrap(protected, 100, break_long_words=False, break_on_hyphens=False)
     return [line.replace("\0", " ") for line in lines]
 
 
@@ -144,11 +145,11 @@ def _install_step(cluster: Description) -> Lines:
         yield f"The firewall ({cluster.firewall}) accepts cluster traffic only from the nodes."
         yield f"Open to everyone: {', '.join(cluster.open) or 'nothing'}."
         if cluster.workload:
-            ports = dict.fromkeys(f"tcp/{gate.ports('-')}" for gate in replication_traffic(cluster))
+            ports = dict.fromkeys(f"tcp/{flow.ports('-')}" for flow in replication_traffic(cluster))
             yield f"Open between the nodes' addresses in cluster.toml: {', '.join(ports)}."
         if cluster.all_addresses:
-            names = ", ".join(floating.name for floating in cluster.all_addresses)
-            yield f"To make the services on {names} reachable, add their ports to host.open."
+            address_names = ", ".join(floating.name for floating in cluster.all_addresses)
+            yield f"To make the services on {address_names} reachable, add their ports to host.open."
         if not cluster.pcsd:
             yield "To manage the cluster with pcs, set host.pcsd = true: it needs tcp/2224 between the nodes."
     if cluster.device:
@@ -192,7 +193,7 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
     elif cluster.addresses:
         name = cluster.nodes[0].name
         ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
-        # Several addresses may be on different nodes, so one has to be named.
+        # With several addresses, which may be on different nodes, `hadoctor drill` has to be told the node.
         node_argument = f" {name}" if len(cluster.addresses) > 1 else ""
         yield (
             f"`hadoctor drill{node_argument}{ignored}` puts a node on standby, measures the outage,"

@@ -56,14 +56,16 @@ def _statement(element: Element) -> str:
         case BanSpec(name, resource, node):
             return f"location {name} {resource} -inf: {node}"
         case ColocationSpec(name, score, resource, primary, role):
-            other = f"{primary}:{role}" if role else primary
-            return f"colocation {name} {score.replace(INFINITY, 'inf')}: {resource} {other}"
+            primary_with_role = f"{primary}:{role}" if role else primary
+            return f"colocation {name} {score.replace(INFINITY, 'inf')}: {resource} {primary_with_role}"
         case OrderSpec(name, kind, first_action, then_action, options):
             words = [":".join(first_action), ":".join(then_action), *assignments(options)]
             return f"order {name} {kind}: {' '.join(words)}"
 
 
 def _primitive(primitive: PrimitiveSpec) -> str:
+    """Returns the statement for a primitive; an `xml` statement if the crm shell would alter one of its
+    parameters."""
     if not all(map(_is_stored_unchanged, primitive.parameters.values())):
         return primitive_xml(primitive)
     parts = [f"primitive {primitive.id} {primitive.agent}"]
@@ -101,17 +103,18 @@ _PLAIN_CHARACTERS = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,"
 def primitive_xml(primitive: PrimitiveSpec) -> str:
     """Returns the `xml` statement for a primitive, with the ids that the crm shell itself would
     generate."""
-    name, agent, parameters, actions, meta = primitive
+    name, agent, parameters, operations, meta = primitive
     kind, _, type_ = agent.partition(":")
     provider, _, type_ = type_.rpartition(":")
-    classes = [("class", kind), ("provider", provider), ("type", type_)]
+    agent_attributes = [("class", kind), ("provider", provider), ("type", type_)]
     lines = [
-        f"xml <primitive {_attributes([('id', name), *(pair for pair in classes if pair[1])])}>",
+        # Empty attributes are left out: only OCF agents have a provider.
+        f"xml <primitive {_attributes([('id', name), *(pair for pair in agent_attributes if pair[1])])}>",
         *_nvset_lines(name, "instance_attributes", parameters),
         *(_nvset_lines(name, "meta_attributes", meta) if meta else ()),
         "  <operations>",
     ]
-    for action, attributes in actions:
+    for action, attributes in operations:
         pairs = [("name", action), *attributes.items()]
         pairs.append(("id", f"{name}-{action}-{attributes['interval']}"))
         lines.append(f"    <op {_attributes(pairs)}/>")
@@ -152,6 +155,8 @@ _ATOMIC_UPDATE = (
     "    exit",
     "fi",
 )
+"""The start of a script that, if it has no arguments, runs itself with `-f` on a copy of the CIB and then
+pushes the difference."""
 
 
 def pcs_commands(cluster: Description) -> str:
@@ -166,11 +171,14 @@ def pcs_commands(cluster: Description) -> str:
 
 
 def commands(cluster: Description) -> list[Step]:
+    """Returns the steps of the pcs script, which are derived from the crm script so that both give the same
+    configuration."""
     loaded = load(
         Source("cluster.crm", crm_script(cluster).encode()), cluster.targets
     ).configuration
     for section in loaded.all("constraints"):
-        # The pcs command for a ban is the same in all releases of pcs only if the ban has no id.
+        # Removes the ids of the bans, which are the constraints that name a node. Only for a ban without an
+        # id is the pcs command the same in all releases of pcs.
         section.children = [
             copy_element(child, id=None) if child.get("node") else child
             for child in section.children
@@ -180,5 +188,7 @@ def commands(cluster: Description) -> list[Step]:
 
 def _shell_line(step: Step) -> str:
     assert not isinstance(step, Unwritable), "only attributes of nodes get lost"
+    # The script's arguments are empty or `-f FILE`. pcs takes them as they are; cibadmin gets FILE, which
+    # is `$2`, in the variable CIB_file.
     program = 'pcs "$@"' if isinstance(step, PcsCall) else '${2:+env "CIB_file=$2"} cibadmin'
     return f"{program} {shlex.join(step.words)}"

@@ -29,6 +29,7 @@ _GENERATED_SETTINGS = frozenset(
 )
 """The corosync settings that are generated again from the description, and so are not lost."""
 _SECTIONS = ("totem.", "quorum.")
+"""The sections of corosync.conf whose other settings are reported as lost."""
 
 
 class ImportedCluster(NamedTuple):
@@ -43,7 +44,10 @@ class ImportedCluster(NamedTuple):
 def start_from(
     subjects: Iterable[Subject | Input], target: Target = DEFAULT
 ) -> ImportedCluster | str:
-    """Returns the description of an existing cluster for a release of corosync, or an error message."""
+    """Returns the description of an existing cluster for a release of corosync, or an error message.
+
+    Uses the first corosync.conf with a nodelist and the first Pacemaker configuration among `subjects`. The
+    helper functions append whatever they cannot keep to the list `lost`."""
     corosync: Corosync | None = None
     pacemaker: Pacemaker | None = None
     facts = Facts({})
@@ -59,9 +63,9 @@ def start_from(
                 corosync, facts = candidate, subject.facts
             elif candidate.source.name != corosync.source.name:
                 unused.append(f"{candidate.source.name}: another cluster")
-        cib = subject.facts.get(Pacemaker)
-        if pacemaker is None and isinstance(cib, Pacemaker):
-            pacemaker = cib
+        configuration = subject.facts.get(Pacemaker)
+        if pacemaker is None and isinstance(configuration, Pacemaker):
+            pacemaker = configuration
         if isinstance(subject.facts.get(Template), Template):
             templates.append(f"{subject.input.path}: it has placeholders, whose values are unknown")
     unused += dict.fromkeys(templates)
@@ -103,6 +107,7 @@ def _cluster_name(corosync: Corosync, lost: list[str]) -> str:
 
 def _transport(corosync: Corosync, target: Target, lost: list[str]) -> dict[str, str]:
     """Returns the transport setting for [cluster]; empty if the default applies."""
+    # Only transports that encrypt are carried over; the first is the default.
     usable = [transport.name for transport in transports(target).values() if transport.encrypts]
     name = corosync.transport or usable[0]
     if name not in usable:
@@ -119,12 +124,15 @@ def _transport(corosync: Corosync, target: Target, lost: list[str]) -> dict[str,
 
 def _note_lost_settings(corosync: Corosync, lost: list[str]) -> None:
     for path, entry in corosync.cmap.entries.items():
-        deep = path.count(".") > 1
-        if path.startswith(_SECTIONS) and path not in _GENERATED_SETTINGS and not deep:
+        # Settings in subsections, such as `totem.interface`, are not reported.
+        in_subsection = path.count(".") > 1
+        if path.startswith(_SECTIONS) and path not in _GENERATED_SETTINGS and not in_subsection:
             lost.append(f"{path} {entry.text}")
 
 
 def _node(number: int, node: NodelistNode, facts: Facts, lost: list[str]) -> dict[str, Any]:
+    """Returns the table for a node of the nodelist; `number` is its position, from 0. Host names are
+    resolved with the hosts file in `facts`, as a description needs IP addresses."""
     hosts = facts.get(Hosts)
     addresses = []
     for entry in node.addresses.values():
@@ -165,46 +173,51 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     addresses: list[Data] = []
     fencing: Data = {}
     fence_ids = {fence_device.id for fence_device in pacemaker.fence_devices}
-    for top in pacemaker.top:
-        if top.kind == "primitive" and top.is_fencing:
-            _add_fence_device(top, fencing, lost)
-        elif floating_ips := _floating_ips(top, lost):
+    for resource in pacemaker.top:
+        if resource.kind == "primitive" and resource.is_fencing:
+            _add_fence_device(resource, fencing, lost)
+        elif floating_ips := _floating_ips(resource, lost):
             addresses += floating_ips
         else:
             lost.append(
-                f"resource '{top.id}': only floating IPs and resources in their groups are supported"
+                f"resource '{resource.id}': only floating IPs and resources in their groups are supported"
             )
+    # Constraints on fence devices are not reported, as each generated device gets a ban of its own.
     lost += [
         f"constraint '{constraint.id}'"
         for constraint in pacemaker.constraints
         if constraint.element.get("rsc") not in fence_ids
     ]
-    generated = {
+    ignored_names = {
         name for property_name in _IGNORED_PROPERTIES for name in pacemaker.spellings(property_name)
     }
     lost += [
         f"property {setting.name} {setting.value}"
         for setting in pacemaker.properties
-        if setting.name not in generated
+        if setting.name not in ignored_names
     ]
     data: Data = {"addresses": addresses} if addresses else {}
     return {**data, "fencing": fencing} if fencing else data
 
 
-def _floating_ips(top: Resource, lost: list[str]) -> list[Data]:
+def _floating_ips(top_resource: Resource, lost: list[str]) -> list[Data]:
     """Returns the floating IPs in a top-level resource; empty if it has none or is neither a primitive nor
     a group."""
-    members = [resource for resource in top.walk() if resource.kind == "primitive"]
+    members = [resource for resource in top_resource.walk() if resource.kind == "primitive"]
     ip_resources = [member for member in members if _is_address(member)]
-    if top.kind not in ("primitive", "group") or any(member.agent is None for member in members):
+    if top_resource.kind not in ("primitive", "group") or any(
+        member.agent is None for member in members
+    ):
         return []
     addresses = [_address(resource, lost) for resource in ip_resources]
-    if top.kind == "primitive" or not addresses:
-        # The services of a lone address are unknown, so the user is asked.
+    if top_resource.kind == "primitive" or not addresses:
+        # An address outside a group does not show which services depend on it. Without the key `services`,
+        # the reader of the description asks the user to name them.
         return addresses
     if members[: len(ip_resources)] != ip_resources:
-        lost.append(f"the order in group '{top.id}': addresses now come first")
-    first, *others = ({**address, "group": top.id} for address in addresses)
+        lost.append(f"the order in group '{top_resource.id}': addresses now come first")
+    # The addresses of a group share its services, so only the first one lists them.
+    first, *others = ({**address, "group": top_resource.id} for address in addresses)
     services = [_service(member, lost) for member in members if member not in ip_resources]
     return [{**first, "services": services}, *others]
 
@@ -232,6 +245,8 @@ def _address(resource: Resource, lost: list[str]) -> Data:
     address: Data = {"name": resource.id, "ip": parameters.get("ip", "")}
     prefix = parameters.get("cidr_netmask", "")
     if prefix.isascii() and prefix.isdecimal():
+        # A prefix of 32 (128 in IPv6) leaves the agent no network by which to find the interface, so it is
+        # only kept together with `nic`. `[:4]` protects int() from a huge number.
         is_host_prefix = int(prefix[:4]) == BITS[6 if ":" in address["ip"] else 4]
         if is_host_prefix and not parameters.get("nic"):
             lost.append(f"prefix {prefix} of '{resource.id}': replaced by that of its network")
@@ -261,6 +276,7 @@ def _add_fence_device(resource: Resource, fencing: Data, lost: list[str]) -> Non
     agent = (resource.agent.name if resource.agent else "").partition(":")[2]
     parameters = _parameters(resource)
     name = parameters.pop("pcmk_host_list", "")
+    # A description has one device for each single node, and the same agent for all of them.
     if not name or " " in name or "," in name or fencing.get("agent", agent) != agent:
         lost.append(f"fence device '{resource.id}': each node needs one of its own")
         return

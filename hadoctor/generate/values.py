@@ -25,10 +25,10 @@ _CORRECT_KEYS = {
 }
 """The correct key for each wrong name that people commonly use."""
 _PARAMETER = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}")
-# Characters that the crm shell and sh leave alone, and that XML allows.
+# A valid value of a parameter: only characters that the crm shell and sh leave alone, and that XML allows.
 _VALUE = re.compile(r"[^\x00-\x1f\x7f\"'\\`$\ud800-\udfff\ufffe\uffff]{1,255}")
-# Pacemaker 2.1.5 escapes nothing after the first character that is not ASCII, and so writes a CIB
-# that it cannot read.
+# Matches `<` or `&` after a character that is not ASCII. Pacemaker 2.1.5 stops escaping a value at the
+# first such character, and so would write a CIB that it cannot read.
 _UNREADABLE = re.compile(r"[^\x00-\x7f].*[<&]")
 MAX_PROBLEMS = 100
 Parameters = tuple[tuple[str, str], ...]
@@ -38,6 +38,7 @@ class Form(NamedTuple):
     """The valid form of a text."""
 
     fits: Callable[[str], object]
+    """Returns a true value if a text has the form."""
     words: str
     """The valid form in words, for error messages."""
 
@@ -64,8 +65,8 @@ class Values:
     The reading methods return a default for an invalid value, so that reading can continue. `path` is the
     TOML path of the value; where a method takes a table, the last part of `path` is the key."""
 
-    def __init__(self, places: TomlPositions) -> None:
-        self._places = places
+    def __init__(self, positions: TomlPositions) -> None:
+        self._places = positions
         self.problems: list[DescriptionProblem] = []
 
     def report_value(self, path: Path, message: str) -> None:
@@ -111,6 +112,7 @@ class Values:
         return []
 
     def text(self, table: dict[str, Any], path: Path, form: Form, default: str) -> str:
+        """Returns a string that must have the given form. `default` is accepted even if it does not."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and (form.fits(value) or value == default):
             return value
@@ -147,6 +149,7 @@ class Values:
     def texts(
         self, table: dict[str, Any], path: Path, form: Form, default: tuple[str, ...]
     ) -> tuple[str, ...]:
+        """Returns a list of strings, each of which must have the given form."""
         value = table.get(str(path[-1]), list(default))
         if not isinstance(value, list):
             self.report_value(path, f"{dotted_path(path)} must be a list: [{format_value(value)}]")
@@ -173,6 +176,7 @@ class Values:
         return default
 
     def address(self, value: object, path: Path) -> Literal | None:
+        """Returns an IP address that other hosts can reach; None after an error."""
         address = literal(value) if isinstance(value, str) else None
         if address is None:
             has_prefix = isinstance(value, str) and is_address(value.partition("/")[0])
@@ -186,6 +190,7 @@ class Values:
             address.loopback
             or address.unspecified
             or address.multicast
+            # The broadcast address 255.255.255.255.
             or address.value == 2**32 - 1
         ):
             self.report_value(path, f"{address} is not an address that other hosts can reach")
@@ -196,8 +201,10 @@ class Values:
         return None
 
     def parameters(self, value: object, path: Path) -> Parameters:
+        """Returns the valid pairs of name and value in a table of agent parameters."""
         parameters = []
         for key, raw_value in self.table(value, path).items():
+            # Numbers and booleans become text; `lower` turns Python's `True` into `true`.
             text = raw_value if isinstance(raw_value, str) else format_value(raw_value).lower()
             if not _PARAMETER.fullmatch(key):
                 self.report_key((*path, key), f"'{_truncate(key)}' is not a parameter name")
@@ -244,6 +251,7 @@ def format_value(value: object) -> str:
         return _truncate(f"'{value}'")
     try:
         return _truncate(repr(value))
+    # Python refuses to print an integer with thousands of digits.
     except ValueError:  # a number with more digits than Python prints
         return "that number"
 
@@ -259,12 +267,14 @@ def _truncate(text: str) -> str:
 # the scan still ends.
 
 Path = tuple[str | int, ...]
+"""The keys and list indexes that lead to a value, e.g. `("nodes", 0, "name")`."""
 _SPACE = re.compile(r"(?:[ \t\r\n]|#[^\n]*)*")
 _BLANK = re.compile(r"[ \t]*")
 _STRING = re.compile(
     r'"""(?:\\.|[^\\])*?"{3,5}' r"|'''.*?'{3,5}" r'|"(?:\\.|[^"\\\n])*"' r"|'[^'\n]*'",
     re.DOTALL,
 )
+"""TOML's four kinds of strings: multi-line and single-line, each in double or single quotes."""
 _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
 _BARE_VALUE = re.compile(r"[^,\]}#\n]+")
 
@@ -283,8 +293,10 @@ class TomlPositions:
     def __init__(self, text: str) -> None:
         self._text = text
         self._at = 0
+        # `_keys` and `_values` hold offsets in the text.
         self._keys: dict[Path, int] = {}
         self._values: dict[Path, int] = {}
+        # The number of tables seen so far in each array of tables.
         self._counts: dict[Path, int] = {}
         self._document()
 
@@ -300,9 +312,9 @@ class TomlPositions:
     def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> TomlPosition:
         """Returns the position of the path, or of its nearest parent, in the first map that has it."""
         while path:
-            for places in maps:
-                if path in places:
-                    return self._place(places[path])
+            for offsets in maps:
+                if path in offsets:
+                    return self._place(offsets[path])
             path = path[:-1]
         return TomlPosition(1, 1)
 
@@ -369,6 +381,8 @@ class TomlPositions:
     def _value(self, path: Path, depth: int) -> None:
         self._values.setdefault(path, self._at)
         if depth > 50:
+            # No description is nested this deeply. The scan ends here, to stay below Python's recursion
+            # limit.
             self._at = len(self._text)
         elif self._take("["):
             self._array(path, depth)

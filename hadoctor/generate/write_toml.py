@@ -15,13 +15,14 @@ Lines = Iterator[str]
 
 
 def toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
-    """Returns the data as TOML: plain values first, then nested tables and arrays of tables."""
+    """Returns the data as TOML: plain values first, then nested tables and arrays of tables. The text
+    begins with the comment that marks the file format `kind`."""
     return kind.comment + "\n".join(_table(data, ())).strip("\n") + "\n"
 
 
 def without_secrets(text: str) -> str:
-    """Returns the description with its secrets emptied. Such a description is rejected until they are
-    filled in."""
+    """Returns the description with its secrets emptied. `Values.parameters` rejects empty values, so the
+    result cannot be used until they are filled in."""
     from hadoctor.util.compat import tomllib
 
     return toml(_empty_secrets(tomllib.loads(text)))
@@ -43,6 +44,7 @@ def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Lines:
         child_path = (*path, key)
         name = ".".join(map(_key, child_path))
         if isinstance(value, Mapping):
+            # A table that contains only other tables needs no header of its own.
             if not value or not all(map(_is_table, value.values())):
                 yield from ("", f"[{name}]")
             yield from _table(value, child_path)
@@ -61,8 +63,8 @@ def _is_table(value: Any) -> bool:
 
 
 def _key(key: str) -> str:
-    plain = key.isascii() and key.replace("-", "").replace("_", "").isalnum()
-    return key if plain else _string(key)
+    is_bare = key.isascii() and key.replace("-", "").replace("_", "").isalnum()
+    return key if is_bare else _string(key)
 
 
 def _value(value: Any) -> str:
@@ -75,8 +77,9 @@ def _value(value: Any) -> str:
 
 
 def _string(text: str) -> str:
-    """Returns a TOML string. Non-ASCII characters are not escaped, because JSON would write those beyond 16
-    bits as surrogate pairs, which TOML rejects."""
+    """Returns a TOML string, whose escapes are nearly those of JSON. Non-ASCII characters are not escaped,
+    because JSON would write those beyond 16 bits as surrogate pairs, which TOML rejects. DEL must be
+    escaped in TOML, but JSON leaves it alone."""
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
@@ -90,12 +93,18 @@ class DescriptionOptions(NamedTuple):
 
     name: str | None = None
     nodes: Sequence[str] = ()
+    """Each is NAME=ADDRESS, with several addresses separated by commas."""
     addresses: Sequence[str] = ()
+    """The floating IPs; each is NAME=IP or NAME=IP/PREFIX."""
     services: Sequence[str] = ()
+    """Each is ADDRESS=AGENT or ADDRESS=none."""
     transport: str | None = None
     device: str | None = None
+    """The host of the quorum device."""
     fencing: str | None = None
+    """The fence agent."""
     fence_options: Sequence[str] = ()
+    """Each is KEY=VALUE or NODE:KEY=VALUE."""
     firewall: str | None = None
     distribution: str | None = None
 
@@ -116,6 +125,7 @@ def with_options(data: Data, options: DescriptionOptions) -> Data | str:
         ip, slash, prefix = ip.partition("/")
         if not equals or (slash and not (prefix.isascii() and prefix.isdecimal())):
             return f"--address '{text}' is not NAME=IP or NAME=IP/PREFIX"
+        # `[:9]` protects int() from a huge number; the reader of the description checks the range.
         length = {"prefix": int(prefix[:9])} if slash else {}
         _merge_by_name(merged, "addresses", {"name": name, "ip": ip, **length})
     for text in options.services:

@@ -22,16 +22,19 @@ from hadoctor.generate.description import (
 )
 from hadoctor.generate.read_nodes import AddressReader
 from hadoctor.generate.values import Form, Path, Values, dotted_path, format_value
-from hadoctor.model.pacemaker.agents import agent as known_agent
+from hadoctor.model.pacemaker.agents import agent
 
 
 class WorkloadTable(NamedTuple):
     """The TOML table of a workload, with methods that read and validate its keys."""
 
     values: Values
+    """The validator that collects the errors."""
     table: dict[str, Any]
     path: Path
+    """The TOML path of `table`."""
     addresses: AddressReader
+    """The reader for floating IPs, which remembers the addresses that are in use."""
 
     def allow(self, *keys: str) -> None:
         """Reports every key of the table that is not in `keys`."""
@@ -54,14 +57,16 @@ class WorkloadTable(NamedTuple):
         return self.values.number(self.table, (*self.path, key), 1, 65535, default) or default
 
     def address(self, name: str) -> FloatingIp | None:
+        """Returns the floating IP that the table's keys describe, as a resource called `name`; None after
+        an error."""
         return self.addresses.read(self.table, self.path, name)
 
-    def parameters(self, agent: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
+    def parameters(self, agent_name: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
         """Returns the parameters of an OCF agent. The table's key `parameters` can add parameters and
         override `defaults`, but not `fixed`."""
         path = (*self.path, "parameters")
         configured = dict(self.values.parameters(self.table.get("parameters", {}), path))
-        metadata = known_agent(*agent.split(":"))
+        metadata = agent(*agent_name.split(":"))
         assert metadata is not None, "workloads use known agents"
         self.values.keys(configured, path, tuple(metadata.parameters))
         for name in configured.keys() & fixed.keys():
@@ -107,6 +112,7 @@ def with_promoted(
     if len(resources) > 1:
         name = f"{clone.resource}-group"
         yield GroupSpec(name, tuple(resource.id for resource in resources))
+    # The first of `roles` is the promoted one.
     yield ColocationSpec(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
     if score == INFINITY:
         yield OrderSpec(

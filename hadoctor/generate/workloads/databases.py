@@ -31,6 +31,8 @@ _ABSOLUTE_PATH = Form(
 
 
 def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | None:
+    """Reads the table `[drbd_postgresql]`: a promotable DRBD clone, and a group of file system, floating IP
+    and database on its promoted node."""
     section.allow(
         "resource",
         "version",
@@ -46,7 +48,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
     port = section.port("replication_port", 7788)
     home, paths = _postgresql_paths(section, cluster)
     parameters = section.parameters(_POSTGRESQL_AGENT, {}, **paths)
-    mount = _filesystem_parameters(section, resource, home, parameters["pgdata"])
+    filesystem = _filesystem_parameters(section, resource, home, parameters["pgdata"])
     address = section.address("postgresql-ip")
     if address is None:
         return None
@@ -60,7 +62,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         PrimitiveSpec(
             "postgresql-files",
             "ocf:heartbeat:Filesystem",
-            mount,
+            filesystem,
             (monitor(20, 40), *timeouts(start=60, stop=60)),
         ),
         *address_resources(cluster, address),
@@ -82,7 +84,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         operation_defaults={"timeout": "60s"},
         properties={},
         ports=((port, port),),
-        preparations=tuple(_postgresql_preparations(resource, port, mount, parameters)),
+        preparations=tuple(_postgresql_preparations(resource, port, filesystem, parameters)),
         healthy="drbd promoted on one node, drbd-group started on the same node",
         takeover=sh(
             "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
@@ -111,15 +113,16 @@ def _postgresql_paths(section: WorkloadTable, cluster: Description) -> tuple[str
 
 
 def _filesystem_parameters(
-    section: WorkloadTable, resource: str, home: str, data: str
+    section: WorkloadTable, resource: str, home: str, pgdata: str
 ) -> dict[str, str]:
-    """Returns the parameters of the Filesystem resource."""
+    """Returns the parameters of the Filesystem resource on volume 0 of the DRBD resource. It is mounted at
+    `home` by default, and must contain the data directory `pgdata`."""
     values, table, path, _ = section
     directory = values.text(table, (*path, "directory"), _ABSOLUTE_PATH, home)
-    if not PurePosixPath(posixpath.normpath(data)).is_relative_to(directory):
+    if not PurePosixPath(posixpath.normpath(pgdata)).is_relative_to(directory):
         values.report_value(
             (*path, "directory") if "directory" in table else (*path, "parameters", "pgdata"),
-            f"parameters.pgdata ({data}) is outside of directory ({directory}): it would not be replicated",
+            f"parameters.pgdata ({pgdata}) is outside of directory ({directory}): it would not be replicated",
         )
     return {
         "device": f"/dev/drbd/by-res/{resource}/0",
@@ -129,12 +132,15 @@ def _filesystem_parameters(
 
 
 def _postgresql_preparations(
-    resource: str, port: int, mount: dict[str, str], postgresql: dict[str, str]
+    resource: str,
+    port: int,
+    filesystem: dict[str, str],
+    pg_parameters: dict[str, str],
 ) -> Iterator[str]:
     yield (
         f"On both nodes, set up the DRBD resource {resource} with protocol C, port {port} and a section"
         f" `volume 0`. Check: `{sh('drbdadm status {}', resource)}` shows both disks UpToDate, and"
-        f" {mount['device']} exists."
+        f" {filesystem['device']} exists."
     )
     yield (
         "Turn on DRBD's own fencing, so that outdated data is never promoted: `fencing resource-only`,"
@@ -142,12 +148,12 @@ def _postgresql_preparations(
     )
     yield "Install the same release of PostgreSQL on both nodes, with the same ids for its user."
     yield (
-        f"On one node, make DRBD primary, create an {mount['fstype']} file system on it, mount it at"
-        f" {mount['directory']}, and put the database into {postgresql['pgdata']}. Set"
+        f"On one node, make DRBD primary, create an {filesystem['fstype']} file system on it, mount it at"
+        f" {filesystem['directory']}, and put the database into {pg_parameters['pgdata']}. Set"
         " `listen_addresses = '*'`. Then stop PostgreSQL, unmount, and make DRBD secondary."
     )
-    if "config" in postgresql:
-        yield (f"Keep {postgresql['config']} and the files next to it the same on both nodes.")
+    if "config" in pg_parameters:
+        yield (f"Keep {pg_parameters['config']} and the files next to it the same on both nodes.")
     yield (
         "Only the cluster may start them: run `systemctl disable --now postgresql drbd` on both nodes,"
         " and keep the file system out of /etc/fstab."
@@ -160,6 +166,8 @@ _SQLSERVER_AGENT = "ocf:mssql:ag"
 
 
 def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
+    """Reads the table `[sqlserver]`: a promotable clone for the availability group, and a floating IP on
+    its primary replica."""
     section.allow("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
     section.require_nodes(
         cluster,
@@ -188,7 +196,9 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
             *with_promoted(clone, address_resources(cluster, address), cluster),
         ),
         addresses=(address,),
-        # The agent's promotion scores are small, and a sticky address would outweigh them.
+        # The address is colocated with the promoted replica, so its stickiness counts towards that
+        # replica's promotion score. The agent's own scores are small, and more stickiness would outweigh
+        # them.
         defaults={"resource-stickiness": "1"},
         operation_defaults={"timeout": "60s"},
         properties={"cluster-recheck-interval": "2min", "start-failure-is-fatal": "true"},

@@ -45,6 +45,7 @@ def sap_provider(section: WorkloadTable, cluster: Description) -> str:
 
 
 def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
+    """Returns the resource defaults of an SAP workload."""
     return {
         "resource-stickiness": str(stickiness),
         "migration-threshold": str(threshold),
@@ -59,11 +60,14 @@ _HANA_AGENTS = Form(
 )
 _CLONE_META = {"clone-node-max": "1", "interleave": "true"}
 _COLOCATION_SCORE = 2000
-"""The colocation score for each resource of the floating IP. With INFINITY, the address's stickiness would
-prevent the takeover."""
+"""The colocation score for each resource of the floating IP. A colocation passes a share of the address's
+stickiness on to the promotion score of its node. With INFINITY it would pass on all of it, and so prevent
+the takeover."""
 
 
 def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
+    """Reads the table `[hana]`: a promotable clone for the database, the clones that watch it, and a
+    floating IP on the primary."""
     section.allow("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
     section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
     provider = sap_provider(section, cluster)
@@ -74,11 +78,11 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             (*section.path, "agents"),
             'SLES 16 no longer has the classic agents: use "angi", or [host] distribution = "sles15"',
         )
-    instance = {"SID": sid, "InstanceNumber": number}
+    instance_parameters = {"SID": sid, "InstanceNumber": number}
     agent = f"{provider}:{'SAPHanaController' if angi else 'SAPHana'}"
     parameters = section.parameters(
         agent,
-        instance,
+        instance_parameters,
         PREFER_SITE_TAKEOVER="true",
         DUPLICATE_PRIMARY_TIMEOUT="7200",
         AUTOMATED_REGISTER="false",
@@ -99,7 +103,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         elements=(
             database,
             clone,
-            *_hana_monitoring(provider, instance, clone, cluster, angi=angi),
+            *_hana_monitoring(provider, instance_parameters, clone, cluster, angi=angi),
             *with_promoted(
                 clone, ip_resources, cluster, str(_COLOCATION_SCORE * len(ip_resources))
             ),
@@ -108,6 +112,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         defaults=defaults(stickiness=1000, threshold=5000),
         operation_defaults=OPERATION_DEFAULTS,
         properties=PROPERTIES,
+        # HANA's ports are 3NN00 to 3NN99 and 4NN00 to 4NN99, where NN is the instance number.
         ports=tuple(
             (int(f"{first_digit}{number}00"), int(f"{first_digit}{number}99"))
             for first_digit in (3, 4)
@@ -123,8 +128,8 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
 
 def _hana_monitoring(
     provider: str,
-    instance: dict[str, str],
-    database: CloneSpec,
+    instance_parameters: dict[str, str],
+    database_clone: CloneSpec,
     cluster: Description,
     *,
     angi: bool,
@@ -132,19 +137,22 @@ def _hana_monitoring(
     """Yields the resources that watch HANA on each node, with their constraints."""
     operations = (monitor(50 if angi else 10, 600), *timeouts(start=600, stop=300))
     topology = CloneSpec("hana-topology", _CLONE_META)
-    yield PrimitiveSpec(topology.resource, f"{provider}:SAPHanaTopology", instance, operations)
+    yield PrimitiveSpec(
+        topology.resource, f"{provider}:SAPHanaTopology", instance_parameters, operations
+    )
     yield topology
     order = OrderSpec(
-        "hana-topology-first", "Optional", (topology.id, "start"), (database.id, "start")
+        "hana-topology-first", "Optional", (topology.id, "start"), (database_clone.id, "start")
     )
     if cluster.distribution == "rhel":
         order = order._replace(kind="Mandatory", options={"symmetrical": "false"})
     yield order
-    # This agent can only react to a failure by having the node fenced.
+    # SAPHanaFilesystem can only react to a failure by having the node fenced, so it is left out without
+    # fencing.
     if angi and cluster.fenced:
         operations = (monitor(120, 120), *timeouts(start=10, stop=20))
         yield PrimitiveSpec(
-            "hana-filesystem", f"{provider}:SAPHanaFilesystem", instance, operations
+            "hana-filesystem", f"{provider}:SAPHanaFilesystem", instance_parameters, operations
         )
         yield CloneSpec("hana-filesystem", _CLONE_META)
 
@@ -188,14 +196,21 @@ number."""
 
 
 class _Instance(NamedTuple):
+    """The ASCS or ERS instance of a description."""
+
     id: str
+    """`ascs` or `ers`, which is also the id of its SAPInstance resource."""
     number: str
+    """The instance number, as two digits."""
     hostname: str
+    """The virtual host name."""
     address: FloatingIp
     parameters: dict[str, str]
+    """The parameters of its SAPInstance resource."""
 
 
 def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
+    """Reads the table `[s4hana]`: a group for ASCS and one for ERS, which avoid each other's node."""
     section.allow("sid", "ascs", "ers")
     section.require_nodes(cluster, fits=len(cluster.nodes) >= 2, words="at least 2 nodes")
     provider = sap_provider(section, cluster)
@@ -265,7 +280,7 @@ def _read_instance(
 
 def _instance_group(instance: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
     is_ascs = instance.id == "ascs"
-    start, stop = (600, 600) if cluster.distribution == "rhel" else (180, 240)
+    start_timeout, stop_timeout = (600, 600) if cluster.distribution == "rhel" else (180, 240)
     members = (
         *address_resources(cluster, instance.address),
         # No monitor: recovering sapstartsrv would also restart the instance, which loses its locks.
@@ -279,7 +294,7 @@ def _instance_group(instance: _Instance, provider: str, cluster: Description) ->
             instance.id,
             _INSTANCE_AGENT,
             instance.parameters,
-            (monitor(20, 60), *timeouts(start=start, stop=stop)),
+            (monitor(20, 60), *timeouts(start=start_timeout, stop=stop_timeout)),
             {"resource-stickiness": "5000", "priority": "100"} if is_ascs else {},
         ),
     )
