@@ -7,7 +7,15 @@ import json
 from pathlib import Path
 
 from bench.measure import beside, cpu, in_turn
-from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text, dump
+from hadoctor.collect.inputs.snapshot import (
+    ADDRESSES,
+    CIB,
+    CONF,
+    HOSTS,
+    NodeSnapshot,
+    NodeText,
+    dump,
+)
 from hadoctor.facts.node.applications import InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.host import Clock, Memory, Synchronization, Sysctls, TimeDaemon
@@ -78,10 +86,10 @@ def _node(number: int, conf: str, cib: str, state: ClusterState) -> NodeSnapshot
         UnitFiles({f"unit{n}.service": "enabled" for n in range(200)}),
     )
     texts = {
-        CONF: Text("/etc/corosync/corosync.conf", conf.encode()),
-        HOSTS: Text("/etc/hosts", f"127.0.0.1 localhost\n{own} {name}\n".encode()),
-        ADDRESSES: Text("ip -j addr", json.dumps([interface]).encode()),
-        CIB: Text("cibadmin --query", cib.encode()),
+        CONF: NodeText("/etc/corosync/corosync.conf", conf.encode()),
+        HOSTS: NodeText("/etc/hosts", f"127.0.0.1 localhost\n{own} {name}\n".encode()),
+        ADDRESSES: NodeText("ip -j addr", json.dumps([interface]).encode()),
+        CIB: NodeText("cibadmin --query", cib.encode()),
     }
     return NodeSnapshot(name, 1.8e9 + number, texts, {type(fact): fact for fact in facts})
 

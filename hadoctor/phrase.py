@@ -25,7 +25,7 @@ def did_you_mean(suggestion: str | None) -> str:
     return f"; did you mean '{suggestion}'?" if suggestion else ""
 
 
-def is_masked(unit: str) -> str:
+def masked_reason(unit: str) -> str:
     """Returns why hadoctor does not enable or start a unit."""
     return f"{unit} is masked, probably on purpose"
 

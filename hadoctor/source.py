@@ -10,13 +10,13 @@ from collections.abc import MutableSequence
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
-from hadoctor.util.secrets import secrets, starred
+from hadoctor.util.secrets import secret_places, starred
 
 LARGE_TEXT_BYTES = 1_000_000
 """The size in bytes above which line offsets are kept in an array. For smaller texts, the saved memory is
 not worth importing `array`."""
 
-_secrets_in = lru_cache(maxsize=8)(secrets)
+_secrets_in = lru_cache(maxsize=8)(secret_places)
 """Finds the secrets in a text. Cached, because the nodes of a cluster have the same texts under different
 names."""
 

@@ -11,7 +11,7 @@ from hadoctor.collect.inputs.corosync import SETTINGS_FOLDERS
 from hadoctor.collect.probe.host import ZYPPER_LOCKS, upgrades
 from hadoctor.collect.probe.identity import identity
 from hadoctor.facts.node.files import CONF as SHARED
-from hadoctor.facts.node.files import LOCAL
+from hadoctor.facts.node.files import LOCAL_CONF
 from hadoctor.facts.node.identity import Identity
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
@@ -23,7 +23,7 @@ from .model.firewall.recorded import KNET
 from .repair.planning import diagnosed
 from .test_architecture import FILES, PACKAGE, RULE_FILES, tree_of
 
-CONF = Constructed("proxmox").read(LOCAL).decode()
+CONF = Constructed("proxmox").read(LOCAL_CONF).decode()
 FOR_PACEMAKER = re.compile(
     r"pacemaker|\bcrm_|(?<!-)\bcrm |\bpcs |stonith|cibadmin|set two_node", re.I
 )
@@ -136,16 +136,19 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
     ("changes", "wanted"),
     [
         ({"absent": ["/etc/pve"]}, "systemctl start pve-cluster"),
-        ({"absent": [LOCAL]}, f"cp {SHARED} {LOCAL}"),
-        ({"files": {LOCAL: CONF + "\n"}}, "will overwrite the local file"),
-        ({"files": {LOCAL: CONF.replace("_version: 2", "_version: 7")}}, "config_version 8"),
-        ({"files": {LOCAL: CONF.replace("5000", "5s")}}, f"only run:\n  cp {SHARED} {LOCAL}"),
+        ({"absent": [LOCAL_CONF]}, f"cp {SHARED} {LOCAL_CONF}"),
+        ({"files": {LOCAL_CONF: CONF + "\n"}}, "will overwrite the local file"),
+        ({"files": {LOCAL_CONF: CONF.replace("_version: 2", "_version: 7")}}, "config_version 8"),
         (
-            {"files": dict.fromkeys((LOCAL, SHARED), CONF.replace("5000", "5s"))},
+            {"files": {LOCAL_CONF: CONF.replace("5000", "5s")}},
+            f"only run:\n  cp {SHARED} {LOCAL_CONF}",
+        ),
+        (
+            {"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("5000", "5s"))},
             f"corosync -t -c {SHARED}.new; mv",
         ),
         (
-            {"files": dict.fromkeys((LOCAL, SHARED), CONF.replace("shop", "new"))},
+            {"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("shop", "new"))},
             "Before corosync stops, stop pve-ha-lrm",
         ),
         ({"files": {"/proc/sys/kernel/hostname": "localhost"}}, "set-hostname NAME && reboot"),

@@ -557,11 +557,11 @@ class BaselineFile:
         return without_known(report, self.known, self.path, paths)
 
     def _write(self, report: Report) -> None:
-        from hadoctor.util.files import put
+        from hadoctor.util.files import write_file
 
         self.known = entries_of(report, self.path)
         try:
-            put(self.path, dump(self.known))
+            write_file(self.path, dump(self.known))
         except OSError as error:
             fail(f"cannot write {self.path}: {error.strerror}", Exit.USAGE)
         blocking = sum(reported.finding.blocks is not None for reported in report.findings)

@@ -179,7 +179,7 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
         or "pacemaker" not in NOTATIONS[content[1]].programs
     ):
         return None
-    subject = pacemaker.subject(content[0], content[1], targets_for_files(target))
+    subject = pacemaker.pacemaker_subject(content[0], content[1], targets_for_files(target))
     if isinstance(subject, Input) or subject.language != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)

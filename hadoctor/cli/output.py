@@ -170,12 +170,12 @@ def save_outputs(
         if output.existing:
             output.existing.refuse_if_read(read_paths, searched)
     for format_name, file, _ in destinations:
-        from hadoctor.util.files import put
+        from hadoctor.util.files import write_file
 
         text = io.StringIO()
         render(format_name, text)
         try:
-            put(file, text.getvalue().encode("utf-8", "backslashreplace"))
+            write_file(file, text.getvalue().encode("utf-8", "backslashreplace"))
         except OSError as error:
             fail(f"cannot write {file}: {error.strerror}", Exit.USAGE)
 

@@ -173,7 +173,7 @@ def compare_pacemaker_findings(
         for element in (old, new)
     ]
     added, removed = _compare_findings(
-        *(check(pacemaker.subject(text, CIB, targets)) for text in texts)
+        *(check(pacemaker.pacemaker_subject(text, CIB, targets)) for text in texts)
     )
     # The first item of the result has the findings that no comment in `remarks` suppresses.
     unsuppressed = engine.apply_suppressions(

@@ -153,9 +153,9 @@ def _save_all_facts(on: list[str], folder: str) -> None:
 
 def _write_atomically(path: str, text: str) -> None:
     """Writes a file under a temporary name, and renames it when it is complete."""
-    from hadoctor.util.files import deferred_signals, put
+    from hadoctor.util.files import deferred_signals, write_file
 
     temporary = f"{path}.{os.urandom(4).hex()}.part"
     with deferred_signals():
-        put(temporary, text.encode())
+        write_file(temporary, text.encode())
         os.replace(temporary, path)

@@ -24,7 +24,7 @@ from hadoctor.cli.options import (
 from hadoctor.cli.output import use_color
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
@@ -181,7 +181,7 @@ def _resolve_name(name: str, known: Sequence[str]) -> str:
     # The first form with exactly one match decides.
     forms: tuple[Callable[[str], str], ...] = (
         str,
-        plain,
+        without_instance_number,
         lambda text: text.lower().partition(".")[0],
     )
     matches = (
@@ -290,7 +290,9 @@ def _latest_incident(
 ) -> report.PastIncident:
     """Returns the latest incident that concerns a resource or node."""
     resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, ClusterInput) else None
-    names = {member.id for member in resource.walk()} if resource else {plain(name)}
+    names = (
+        {member.id for member in resource.walk()} if resource else {without_instance_number(name)}
+    )
     for incident in reversed(history.incidents):
         resources = {*incident.resources, *(outage.resource for outage in incident.outages)}
         if names & resources or _resolve_name(name, [incident.node or "", *incident.fenced]):

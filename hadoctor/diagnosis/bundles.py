@@ -27,7 +27,7 @@ from hadoctor.collect.inputs.snapshot import (
     CIB,
     SBD,
     NodeSnapshot,
-    Text,
+    NodeText,
     installed_targets,
     subjects,
 )
@@ -294,7 +294,7 @@ def _can_run_probe(probe: Probe, world: BundleWorld) -> bool:
 def _cib_status(node: NodeSnapshot) -> CibStatus | None:
     """Returns the status section of the node's CIB, or None if the bundle has no usable one."""
     text = node.texts[CIB]
-    if not isinstance(text, Text) or text.origin != ORIGIN or b"<node_state" not in text.data:
+    if not isinstance(text, NodeText) or text.origin != ORIGIN or b"<node_state" not in text.data:
         return None
     # The model of the configuration leaves out the results of operations.
     cib = parse_xml_output(ORIGIN, text.data.decode())

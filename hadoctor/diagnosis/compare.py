@@ -13,7 +13,7 @@ from enum import Enum
 from functools import cache, cached_property
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, NodeText
 from hadoctor.collect.probe.gather import Probe
 from hadoctor.collect.probe.node import all_probes
 from hadoctor.collect.snapshots import Roster, Snapshots
@@ -33,7 +33,7 @@ from hadoctor.model.pacemaker.services import mount_points, parameter_values, us
 from hadoctor.phrase import listed
 from hadoctor.source import shown
 from hadoctor.thing import ThingKind
-from hadoctor.util.secrets import Masks, is_secret_name, secrets
+from hadoctor.util.secrets import Masks, is_secret_name, secret_places
 
 # Flattening the facts of a node, as their records declare it (see `facts/compared.py`).
 
@@ -221,13 +221,13 @@ def items_of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list
                 collection=name,
                 topic=_NETWORK_TOPICS if name == HOSTS else SymptomTopic.DAEMONS,
             )
-            if isinstance(text, Text):
+            if isinstance(text, NodeText):
                 yield name, list(_line_items(text, parent))
             elif text.kind is Missing.NO_FILE:
                 yield name, [parent]
 
 
-def _line_items(text: Text, parent: SnapshotItem) -> Iterator[SnapshotItem]:
+def _line_items(text: NodeText, parent: SnapshotItem) -> Iterator[SnapshotItem]:
     """Yields an item for each line of a file. A shell assignment becomes a label with a value."""
     # `parent` has no label, and so marks the file as complete.
     yield parent
@@ -341,8 +341,8 @@ def flatten(facts: Facts) -> FlatSnapshot:
         (item.label, item.value if item.label else item.collection): item for item in truncated
     }
     cib = node.texts.get(CIB)
-    names = {name for name, _ in parts} | ({"CIB"} if isinstance(cib, Text) else set())
-    data = cib.data if isinstance(cib, Text) else b""
+    names = {name for name, _ in parts} | ({"CIB"} if isinstance(cib, NodeText) else set())
+    data = cib.data if isinstance(cib, NodeText) else b""
     return FlatSnapshot(facts, tuple(unique.values()), data, frozenset(names))
 
 
@@ -486,7 +486,7 @@ def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     # `totem.token` sounds like a secret, but is a timeout.
     named = is_secret_name(name.encode("utf-8", "replace")) and not name.endswith("totem.token")
     hidden = b"***" in text or name == "totem.key"
-    return named or hidden or bool(secrets(text)) or masks.messages(text) != text
+    return named or hidden or bool(secret_places(text)) or masks.messages(text) != text
 
 
 # How relevant a difference is to a symptom.

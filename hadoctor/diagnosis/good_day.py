@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, pacemaker_of
 from hadoctor.collect.snapshots import Member, make_member
 from hadoctor.diagnosis.compare import (
     FlatSnapshot,
@@ -125,7 +125,7 @@ def _cib_differences(
 
 def _cib_objects(cib: bytes, targets: Targets) -> Objects | None:
     """Returns the objects in the configuration section of a CIB, or None if it cannot be read."""
-    pacemaker = pacemaker_of(Text(CIB, cib), targets) if cib else None
+    pacemaker = pacemaker_of(NodeText(CIB, cib), targets) if cib else None
     return config_objects(pacemaker.configuration) if pacemaker else None
 
 

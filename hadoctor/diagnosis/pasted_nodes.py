@@ -36,7 +36,7 @@ from hadoctor.collect.inputs.snapshot import (
     HOSTS,
     SBD,
     NodeSnapshot,
-    Text,
+    NodeText,
     installed_targets,
     subjects,
 )
@@ -63,7 +63,7 @@ from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.logs.records import known_host
-from hadoctor.facts.node.cluster import ClusterState, NoCluster, plain
+from hadoctor.facts.node.cluster import ClusterState, NoCluster, without_instance_number
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
@@ -253,18 +253,18 @@ def _build_snapshot(
     texts = dict(base.texts)
     for name, excerpt in configurations.items():
         if name in _CONFIG_PATHS and excerpt.whole:
-            texts[name] = Text(excerpt.path, excerpt.data)
+            texts[name] = NodeText(excerpt.path, excerpt.data)
     cib = texts[CIB]
-    if isinstance(cib, Text):
+    if isinstance(cib, NodeText):
         if isinstance(state := base.facts.get(ClusterState), ClusterState):
             facts.setdefault(ClusterState, simulated_state(cib.data, state))
         for path, _, part, _ in (parsed.source for parsed in parts if parsed.has_cib):
             # Pad with blank lines, so that the line numbers are those of the pasted file. An XML
             # declaration must stay at the very start.
             lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
-            texts[CIB] = Text(path, b"\n" * lines_above + cib.data)
+            texts[CIB] = NodeText(path, b"\n" * lines_above + cib.data)
     elif crm_or_pcs := _pacemaker_excerpt(configurations):
-        texts[CIB] = Text(crm_or_pcs.path, crm_or_pcs.data)
+        texts[CIB] = NodeText(crm_or_pcs.path, crm_or_pcs.data)
     return base._replace(
         texts=_mark_not_pasted(texts), facts=_mark_not_pasted({**base.facts, **facts})
     )
@@ -314,7 +314,7 @@ def _build_member(
             )
     # If the node has no CIB in XML, `_build_snapshot` has put the crm or pcs text in its place, and that
     # needs its own reader.
-    in_use = pacemaker and node.texts[CIB] == Text(pacemaker.path, pacemaker.data)
+    in_use = pacemaker and node.texts[CIB] == NodeText(pacemaker.path, pacemaker.data)
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
         prefix or node.name, (*partial, *subjects(node, targets, prefix, readers)), targets
@@ -337,7 +337,11 @@ def simulated_state(cib: bytes, parsed: ClusterState) -> ClusterState:
     state, actions = simulation
     # The CIB may be an input that the scheduler saved before it acted. So the resources that it is about to
     # start count as pending, and not as stuck. `plain` removes the instance number of a clone.
-    starting = (plain(action.resource) for action in actions if action.task in ("start", "promote"))
+    starting = (
+        without_instance_number(action.resource)
+        for action in actions
+        if action.task in ("start", "promote")
+    )
     pending = tuple(dict.fromkeys((*parsed.pending, *starting)))
     return parsed._replace(nodes=state.nodes, resources=state.resources, pending=pending)
 

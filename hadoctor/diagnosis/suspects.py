@@ -381,7 +381,7 @@ def _match_rank(change: Change, age: float, problem: _Problem, *, dated: bool) -
     `dated` is true if the onset of the problem is known."""
     is_corosync_problem = bool(problem.shows & _COROSYNC_CONDITIONS)
     is_resource_change = change.sort is NodeChangeKind.CIB or (
-        change.of_resources and change.topic is ChangeTopic.OTHER
+        change.concerns_resource and change.topic is ChangeTopic.OTHER
     )
     if is_resource_change and problem.shows & (_COROSYNC_CONDITIONS | Condition.PACEMAKER_DOWN):
         return None
@@ -484,7 +484,7 @@ def _is_bulk_edit(edit: Change, changes: Sequence[Change]) -> bool:
         for change in changes
         if change.sort is NodeChangeKind.FILE and abs(change.time - edit.time) < BULK_SECONDS
     )
-    return edit.name != CONF and not edit.of_resources and sum(1 for _ in near) >= BULK_FILES
+    return edit.name != CONF and not edit.concerns_resource and sum(1 for _ in near) >= BULK_FILES
 
 
 def _puts_into_effect(later: Change, edit: Change) -> bool:

@@ -237,7 +237,7 @@ def _bisect_batch(
     after = apply(data, _edits(batch))
     if after != data:
         result = check(after)
-        if not new_errors(report, result) and _removed_findings(batch, report, result):
+        if not new_errors(report, result) and _reduces_findings(batch, report, result):
             return [_Step(batch, after, result)], []
     if len(batch) == 1:
         return [], batch
@@ -306,7 +306,7 @@ def new_errors(before: Report, after: Report) -> set[str]:
     )
 
 
-def _removed_findings(batch: list[Reported], before: Report, after: Report) -> bool:
+def _reduces_findings(batch: list[Reported], before: Report, after: Report) -> bool:
     """Returns whether the batch has reduced the number of findings. Otherwise the fixes would be applied
     again and again."""
 

@@ -17,7 +17,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, group_subjects
-from hadoctor.facts.kinds import Taken
+from hadoctor.facts.kinds import CollectionTime
 from hadoctor.facts.node.cluster import (
     ClusterState,
     by_resource,
@@ -371,7 +371,7 @@ class _ReasonFinder:
 
         if not has_status(file):
             return subject
-        cib, taken = file.source.data.lstrip(), subject.facts.get(Taken)
+        cib, taken = file.source.data.lstrip(), subject.facts.get(CollectionTime)
         # Each node's copy of the CIB has its own counters in the `<cib>` tag, so the key begins after that
         # tag.
         key = cib.partition(b"<configuration")[2], cluster.quorate, questions
@@ -379,7 +379,7 @@ class _ReasonFinder:
             limit = LARGE_CIB_TIMEOUT if len(cib) > LARGE_CIB_SIZE else SCHEDULER_TIMEOUT
             remaining = round(max(0, self._until - time.monotonic()))
             situation = Situation(
-                pacemaker, cib, taken=taken.seconds if isinstance(taken, Taken) else 0
+                pacemaker, cib, taken=taken.seconds if isinstance(taken, CollectionTime) else 0
             )
             with Scheduler(min(limit, remaining), route) as scheduler:
                 self._known[key] = find_reasons(scheduler, situation, questions)._replace(

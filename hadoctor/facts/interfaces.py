@@ -19,7 +19,7 @@ from hadoctor.source import Source, Span
 _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 
 
-class Local(NamedTuple):
+class HostAddress(NamedTuple):
     """An IP address of this host.
 
     `literal` is the parsed address and `length` its prefix length. `dynamic` says that it was assigned by
@@ -49,7 +49,7 @@ class Interface(NamedTuple):
     name: str
     number: int
     flags: frozenset[str]
-    addresses: tuple[Local, ...]
+    addresses: tuple[HostAddress, ...]
     mtu: int = 0
     """The MTU in bytes; 0 if unknown."""
     others: tuple[str, ...] = ()
@@ -78,16 +78,16 @@ class Interfaces:
         self.interfaces = interfaces
 
     @cached_property
-    def addresses(self) -> tuple[Local, ...]:
+    def addresses(self) -> tuple[HostAddress, ...]:
         return tuple(address for interface in self.interfaces for address in interface.addresses)
 
     @cached_property
-    def _by_value(self) -> dict[Literal, Local]:
+    def _by_value(self) -> dict[Literal, HostAddress]:
         return {address.literal: address for address in reversed(self.addresses)}
 
     @cached_property
-    def _by_network(self) -> dict[Network, list[Local]]:
-        by_network: dict[Network, list[Local]] = {}
+    def _by_network(self) -> dict[Network, list[HostAddress]]:
+        by_network: dict[Network, list[HostAddress]] = {}
         for local in self.addresses:
             by_network.setdefault(local.network, []).append(local)
         return by_network
@@ -100,17 +100,17 @@ class Interfaces:
             for family in BITS
         }
 
-    def own(self, literal: object) -> Local | None:
+    def own(self, literal: object) -> HostAddress | None:
         """Returns the host's address that equals `literal`; None if the host does not have it. Loopback
         addresses do not count, as every host has them."""
         if not isinstance(literal, Literal) or literal.loopback:
             return None
         return self._by_value.get(literal)
 
-    def near(self, literal: Literal) -> list[Local]:
+    def near(self, literal: Literal) -> list[HostAddress]:
         """Returns the host's addresses that are in the same network as `literal`, in the order in which
         corosync sees them."""
-        matches: list[Local] = []
+        matches: list[HostAddress] = []
         for length in self._lengths[literal.family]:
             matches += self._by_network.get(network(literal, length), ())
         if len(matches) < 2:
@@ -126,7 +126,7 @@ class Interfaces:
                 return candidate
         return None
 
-    def broadcast_of(self, literal: Literal) -> Local | None:
+    def broadcast_of(self, literal: Literal) -> HostAddress | None:
         """Returns the host's address whose network has `literal` as its broadcast address."""
         for length in self._lengths[literal.family] if literal not in self._by_value else ():
             addresses = self._by_network.get(network(literal, length))
@@ -142,7 +142,7 @@ class Interfaces:
             if any(self.own(parse(entry.text)) for entry in node.addresses.values())
         ]
 
-    def denies(
+    def contradicts(
         self, node: NodelistNode, literal: Literal, local: NodelistNode | Unknown | None
     ) -> bool:
         """Returns whether this host's addresses contradict the claim that `literal` belongs to `node`.
@@ -232,7 +232,7 @@ def _parse_mac(item: dict[str, Any]) -> str:
     return address if isinstance(address, str) and re.fullmatch(_MAC, address) else ""
 
 
-def _parse_address(info: object, interface: str) -> Local | None:
+def _parse_address(info: object, interface: str) -> HostAddress | None:
     text = info.get("local") if isinstance(info, dict) else None
     # 45 characters is the longest notation of an IPv6 address.
     if not isinstance(info, dict) or not isinstance(text, str) or len(text) > 45:
@@ -244,7 +244,7 @@ def _parse_address(info: object, interface: str) -> Local | None:
     if length is None:
         return None
     secondary = info.get("secondary") is True and literal.family == 4
-    return Local(
+    return HostAddress(
         literal,
         length,
         interface,

@@ -41,7 +41,7 @@ class CibNames(NamedTuple):
     by_id: dict[int | None, str]
 
 
-class Taken(NamedTuple):
+class CollectionTime(NamedTuple):
     """When the facts of a node were collected, in seconds since the epoch."""
 
     seconds: float

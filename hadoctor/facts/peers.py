@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.host import ClockOffset
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.network import Names
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
@@ -69,7 +69,7 @@ class Peer:
         return frozenset(label.lower() for label in labels if label)
 
     @cached_property
-    def here(self) -> Here | None:
+    def here(self) -> LocalNodeFinder | None:
         """Returns the object that finds this host in a nodelist as corosync does; None if the host name is
         unknown."""
         interfaces, identity, names = self.get(Interfaces), self.get(Identity), self.get(Names)
@@ -77,10 +77,12 @@ class Peer:
             return None
         if isinstance(interfaces, Unknown):
             interfaces = Interfaces(Source(self.file, b""), ())
-        return Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
+        return LocalNodeFinder(
+            interfaces, identity, Names(()) if isinstance(names, Unknown) else names
+        )
 
     @cached_property
-    def taken_for(self) -> NodelistNode | None:
+    def corosync_node(self) -> NodelistNode | None:
         """Returns the nodelist entry that corosync uses on this node."""
         node = self.here.node(self.corosync) if self.here is not None else None
         return node if isinstance(node, NodelistNode) else None
@@ -92,7 +94,7 @@ class Peer:
         node's host name, but working hosts never share an address."""
         interfaces = self.get(Interfaces)
         matches = [] if isinstance(interfaces, Unknown) else interfaces.nodes_here(self.corosync)
-        return matches[0] if len(matches) == 1 else self.taken_for
+        return matches[0] if len(matches) == 1 else self.corosync_node
 
     def interfaces(self) -> Iterator[tuple[int, Interface]]:
         """Yields each link with this node's interface for it, if the addresses identify one."""
@@ -180,7 +182,7 @@ def cib_version(file: PacemakerFile | None) -> tuple[int, ...]:
     """Returns admin_epoch and epoch, which compare higher for a newer configuration."""
     cib = file.cib if file is not None else None
     texts = [(cib.get(name) if cib is not None else "") or "" for name in ("admin_epoch", "epoch")]
-    return tuple(number(text) for text in texts)
+    return tuple(parse_unsigned(text) for text in texts)
 
 
 class GroupedPeers(NamedTuple):

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -195,7 +195,7 @@ class WaitFinder:
         bundles that contain them."""
         for resource in cluster.resources:
             for name in (
-                (plain(resource.id), *resource.parents)
+                (without_instance_number(resource.id), *resource.parents)
                 if online.intersection(resource.nodes)
                 else ()
             ):

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from hadoctor.collect.probe.firewall import firewall_units
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown, interfaces
-from hadoctor.facts.interfaces import Local
+from hadoctor.facts.interfaces import HostAddress
 from hadoctor.generate.description import FIREWALLS, NONE, NodeSpec, transports
 from hadoctor.generate.read import CLUSTER_NAME, OPEN_PORT
 from hadoctor.generate.read_nodes import (
@@ -48,7 +48,7 @@ class HostDefaults(NamedTuple):
     """Facts about this host, used as defaults for the questions."""
 
     name: str = ""
-    addresses: tuple[Local, ...] = ()
+    addresses: tuple[HostAddress, ...] = ()
     """One address of each interface, with its prefix length."""
     firewall: str = "none"
     corosync: Target = DEFAULT
@@ -336,7 +336,7 @@ def _installed_corosync(world: World) -> Target:
     )
 
 
-def _reachable_addresses(world: World) -> tuple[Local, ...]:
+def _reachable_addresses(world: World) -> tuple[HostAddress, ...]:
     """Returns one address per interface that other hosts can reach, in the order of the interfaces."""
     result = world.run("ip", "-j", "addr")
     if isinstance(result, Unknown) or not result.ok:
@@ -344,7 +344,7 @@ def _reachable_addresses(world: World) -> tuple[Local, ...]:
     parsed = interfaces.read_interfaces(Source("ip -j addr", result.out.encode()))
     if isinstance(parsed, Unknown):
         return ()
-    by_interface: dict[str, Local] = {}
+    by_interface: dict[str, HostAddress] = {}
     for interface in parsed.interfaces:
         for local in interface.addresses:
             link_local = local.literal.link_local

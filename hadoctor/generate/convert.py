@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.language import CONF, PCS, is_template, may_have_placeholders
-from hadoctor.collect.inputs.pacemaker import subject
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Input
 from hadoctor.model.cib.load import newest_schema, schema_version_of_cib, schema_version_text
@@ -51,10 +51,14 @@ def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
     is_ordinary_file = kind != PCS and source.file is source and not is_template(source.name)
     if is_ordinary_file or not may_have_placeholders(source.data, kind):
         return ()
-    from hadoctor.collect.inputs.templates.placeholders import find_placeholders, masked, tags
+    from hadoctor.collect.inputs.templates.placeholders import (
+        cover_control_tags,
+        find_placeholders,
+        tags,
+    )
 
     template_tags = list(tags(source.text))
-    text = masked(source.text, template_tags)
+    text = cover_control_tags(source.text, template_tags)
     # Each place is a pair of start and end offsets.
     places = find_placeholders(text, kind, template_tags)
     places += [(tag.start, tag.end) for tag in template_tags]
@@ -201,7 +205,7 @@ def corosync_configuration(source: Source, targets: Targets) -> Convertible:
 
 def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
     """Yields the Pacemaker configuration in a text, and each corosync.conf that its commands write."""
-    at, loaded = source.span(0, 0), subject(source, kind, targets)
+    at, loaded = source.span(0, 0), pacemaker_subject(source, kind, targets)
     # An `Input` means that the text was not read. It keeps its kind if it was too large; otherwise it is in
     # another notation, which `error` describes.
     if isinstance(loaded, Input):

@@ -251,7 +251,7 @@ def _read_quorum_device(
 # Reads the distribution and the program versions that the files are written for.
 
 
-class Release(NamedTuple):
+class DistributionSeries(NamedTuple):
     """A release of a distribution, with the series of the cluster programs that it ships."""
 
     title: str
@@ -262,12 +262,12 @@ class Release(NamedTuple):
 
 
 RELEASES = {
-    "sles15": Release(
+    "sles15": DistributionSeries(
         "SLES 15",
         "suse",
         {"corosync": ("2.4",), "pacemaker": ("2.1", "2.0"), "crmsh": ("4.4", "4.5", "4.6")},
     ),
-    "sles16": Release(
+    "sles16": DistributionSeries(
         "SLES 16", "suse", {"corosync": ("3.1",), "pacemaker": ("3.0",), "crmsh": ("5",)}
     ),
 }
@@ -279,7 +279,7 @@ def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple
     if "distribution" in host:
         name = values.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
     # A mere family, or no distribution at all, does not restrict the series.
-    release = RELEASES.get(name, Release(name, name, {}))
+    release = RELEASES.get(name, DistributionSeries(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
         values.report_value(
             ("host", "firewall"),
@@ -288,7 +288,7 @@ def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple
     return release.distribution, _read_targets(values, versions, release)
 
 
-def _read_targets(values: Values, value: object, release: Release) -> Targets:
+def _read_targets(values: Values, value: object, release: DistributionSeries) -> Targets:
     targets = DEFAULTS
     table = values.table(value, ("versions",))
     values.keys(table, ("versions",), tuple(PROGRAMS))

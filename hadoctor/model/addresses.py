@@ -64,7 +64,7 @@ def network(literal: Literal, length: int) -> Network:
     return Network(literal.family, cidr.first, length)
 
 
-def common(literals: Sequence[Literal]) -> Network | None:
+def smallest_common_network(literals: Sequence[Literal]) -> Network | None:
     """Returns the smallest network that contains all the addresses; None if there are none, or if their
     families differ."""
     if len({literal.family for literal in literals}) != 1:
@@ -77,7 +77,7 @@ def common(literals: Sequence[Literal]) -> Network | None:
     return Network(cidr.version, cidr.first, cidr.prefixlen)
 
 
-def overridden(corosync: Corosync, number: int) -> bool:
+def is_bindnetaddr_overridden(corosync: Corosync, number: int) -> bool:
     """Returns whether the nodelist has the local address of link `number`, so that the link's bindnetaddr
     has no effect."""
     candidates = corosync.candidates if corosync.reads_nodelist else ()

@@ -86,7 +86,7 @@ class CorosyncFile:
         by_path: dict[str, list[Section]] = {}
         for position in outline(self.document):
             if isinstance(position.node, Section):
-                by_path.setdefault(position.own_path, []).append(position.node)
+                by_path.setdefault(position.section_path, []).append(position.node)
         return by_path
 
     def sections(self, path: str) -> Sequence[Section]:
@@ -138,7 +138,7 @@ class Corosync(CorosyncFile):
                 entry = node.addresses.get(0)
                 if entry and self.usable(entry.text) is True:
                     return node
-            elif node.candidate:
+            elif node.has_literal_identity:
                 return node
         return None
 

@@ -184,7 +184,7 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
     parents: dict[int, tuple[Section, str]] = {}
     for position in outline(corosync.document):
         if isinstance(position.node, Section):
-            parents[id(position.node)] = (position.around, position.own_path)
+            parents[id(position.node)] = (position.around, position.section_path)
     seen: set[int] = set()
     for fault in faults:
         if fault.pair is None or fault.section is None:

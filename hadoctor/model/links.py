@@ -80,7 +80,7 @@ class NodelistNode:
         return f"node {self.position + 1}"
 
     @property
-    def candidate(self) -> bool:
+    def has_literal_identity(self) -> bool:
         """Returns whether a host can recognize itself as this node by a literal IP address."""
         for key in ("name", "ring0_addr"):
             entry = self.keys.get(key)

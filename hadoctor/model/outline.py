@@ -26,7 +26,7 @@ class TreePosition(NamedTuple):
     place: int
 
     @property
-    def own_path(self) -> str:
+    def section_path(self) -> str:
         """Returns the path of the node itself, if it is a section."""
         name = self.node.name if isinstance(self.node, Section) else ""
         return f"{self.path}.{name}" if self.path else name
@@ -62,7 +62,7 @@ def _walk(root: Section) -> Iterator[TreePosition]:
         # Corosync's parser rejects paths of 255 characters (`cmap.PATH_MAX`), so deeper sections are
         # skipped.
         if isinstance(position.node, Section) and len(path) < 255:
-            stack.append((position.own_path, position.node, 0))
+            stack.append((position.section_path, position.node, 0))
 
 
 def pairs(document: Document) -> Iterator[tuple[TreePosition, Pair]]:

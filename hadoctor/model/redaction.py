@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from hadoctor.finding import Finding, Fix
 from hadoctor.source import Span, shown
-from hadoctor.util.secrets import secrets
+from hadoctor.util.secrets import secret_places
 
 QUOTE_DISTANCE = 1000
 """How far from its places a finding may quote the text, in bytes."""
@@ -38,7 +38,7 @@ def reveals_secret(fix: Fix) -> bool:
         at = edit.span
         # `NearbySecrets` knows only the secrets that were recognized in the old text. A fix that replaces
         # the whole text may make others recognizable, so its new text is searched too.
-        if at == at.source.whole and secrets(text.encode()):
+        if at == at.source.whole and secret_places(text.encode()):
             return True
         if NearbySecrets((at,)).copied(text) != text:
             return True

@@ -22,7 +22,7 @@ from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.element import Element, Value
-from hadoctor.util.secrets import is_secret_name, secrets
+from hadoctor.util.secrets import is_secret_name, secret_places
 
 # A configuration as named objects with parts, so that two can be compared and mixed.
 #
@@ -409,7 +409,9 @@ def _describe_value(name: str, before: str | None, after: str | None) -> str:
         return f"{name} is removed"
     if is_masked(before) and not is_masked(after):
         return f"{name} is set (its current value is masked)"
-    if is_secret_name(name.encode()) or secrets(f"{before} {after}".encode("utf-8", "replace")):
+    if is_secret_name(name.encode()) or secret_places(
+        f"{before} {after}".encode("utf-8", "replace")
+    ):
         return f"{name} is set" if before is None else f"{name} changes"
     if before is None:
         return f"{name} is set to {_quote_shortened(after)}"

@@ -205,7 +205,7 @@ def disarm(name: str) -> None:
         # Both fail if there is no such service.
         _answered(execute)(["systemctl", verb, name], TIMEOUT)
     if name == store.START_UNIT:
-        store.forget()
+        store.delete_start_script()
 
 
 def arm_start(units: list[str], members: int) -> None:

@@ -223,7 +223,7 @@ def _is_equivalent(conf: CorosyncFile, other: CorosyncFile) -> bool:
     )
 
 
-MAX_ADDRESSES = 2
+MAX_SSH_ADDRESSES = 2
 _ON_PURPOSE = "somebody may have changed this file on purpose"
 _LOCAL = re.compile(
     r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*"
@@ -295,7 +295,7 @@ def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
         path,
         _key_fingerprint(old) if old else None,
         _key_fingerprint(good),
-        FileOrigin(source.name, good.path, tuple(addresses[:MAX_ADDRESSES])),
+        FileOrigin(source.name, good.path, tuple(addresses[:MAX_SSH_ADDRESSES])),
         0o400,
     )
     return Transfer(target.name, order, _ON_PURPOSE if old and old.size >= KEY_MIN else "")

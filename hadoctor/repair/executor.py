@@ -408,7 +408,7 @@ def recover(journal: Journal) -> list[JournalEntry]:
 TIMER_MODULE = "hadoctor.repair.executor"
 TIMER_SCRIPT = "timer.py"
 """The timer's program, in the folder of the entry: a node may not have hadoctor."""
-_LOCALE = {"LC_ALL": "C.UTF-8"}
+_UTF8_LOCALE = {"LC_ALL": "C.UTF-8"}
 """Python 3.6 takes the encoding of file names from the locale."""
 WATCHED = "watched"
 _UNIT = "hadoctor-undo-{}"
@@ -440,7 +440,7 @@ class RollbackTimer:
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
-                env={**ENVIRONMENT, **_LOCALE},
+                env={**ENVIRONMENT, **_UTF8_LOCALE},
                 cwd="/",
                 start_new_session=True,
             )
@@ -449,7 +449,7 @@ class RollbackTimer:
 
     def _start_systemd_timer(self, seconds: int) -> None:
         options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
-        variables = (f"--setenv={name}={value}" for name, value in _LOCALE.items())
+        variables = (f"--setenv={name}={value}" for name, value in _UTF8_LOCALE.items())
         settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
         _try_run("systemd-run", *options, *settings, *self._command(0))
 

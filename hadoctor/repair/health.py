@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.applications import unfit_replicas
 from hadoctor.collect.probe.corosync import link_states
 from hadoctor.collect.probe.pacemaker import live_cib
@@ -120,7 +120,7 @@ def resource_health(access: NodeAccess, polled: ClusterStatus) -> ResourceHealth
     cib = live_cib(access.world(name))
     if isinstance(cib, Unknown):
         return cib
-    pacemaker = pacemaker_of(Text("cib.xml", cib), access.targets[name])
+    pacemaker = pacemaker_of(NodeText("cib.xml", cib), access.targets[name])
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
     worlds = {polled.uname(member): access.world(member) for member in polled.partition(name)}
@@ -227,7 +227,11 @@ def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
 def _fenceable_nodes(state: ResourceHealth) -> set[str]:
     names = [node.name for node in state.cluster.nodes if node.type == "member"]
     fencing = FencingPredictor(state.pacemaker, names)
-    return {name for name in names if fencing.on and fencing.possible and not fencing.why_not(name)}
+    return {
+        name
+        for name in names
+        if fencing.on and fencing.has_fencing_method and not fencing.why_not(name)
+    }
 
 
 def _pauses(cluster: ClusterState) -> dict[str, str]:

@@ -150,7 +150,7 @@ def intent_of_finding(reported: Reported, facts: Facts) -> str:
     for intent in reported.finding.intents:
         if intent in STOP_INTENTS.values():
             return intent_of_stop(facts)
-        if isinstance(changes, Unknown) or not changes.left_over(intent):
+        if isinstance(changes, Unknown) or not changes.is_forgotten(intent):
             return _who_set(intent, changes)
     return ""
 
@@ -163,7 +163,7 @@ def intent_of_stop(facts: Facts) -> str:
             unit = None if isinstance(services, Unknown) else services.get(name)
             if timed_out(changes) and unit and unit.active == "inactive" and not unit.gave_up:
                 return f"it is not known whether {stop.state} was stopped on purpose"
-        elif (origin := changes.origin(stop)) and not changes.left_over(stop):
+        elif (origin := changes.origin(stop)) and not changes.is_forgotten(stop):
             return f"{stop.state} was stopped in an orderly way {ago(changes.now - origin.time)}"
     return ""
 

@@ -7,7 +7,7 @@ from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.applications import why_not_rejoining
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.corosync import running_map
@@ -327,7 +327,7 @@ _ATTRIBUTE_AGENTS = {
     "ocf:pacemaker:attribute": ("name", "opa-{id}"),
 }
 """Agents that set a transient attribute when they start: the parameter with its name, and the default."""
-_FAILS_PROBE = "ocf:pacemaker:attribute"
+_AGENT_FAILING_PROBE = "ocf:pacemaker:attribute"
 """An agent whose probe fails instead of setting its attribute again."""
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
 """Name prefixes of the agents that are known to set their promotion score in a probe."""
@@ -429,7 +429,7 @@ class Simulation:
             self.membership.cut(node, self._links_of(node, words))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = status.patched(state.cib, words[-1])
-            model = pacemaker_of(Text("cib.xml", cib), self._access.targets[node])
+            model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
             self._advance("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
         elif sets_attribute and (state := self._state(managed=False)):
             named = (options[option] for option in ("--node", "--name", "--update"))
@@ -585,7 +585,7 @@ class Simulation:
                     id=resource.id, interface=interface
                 )
             active = resource.id in places and {*places[resource.id].nodes} & {*names}
-            if self.frozen and active and is_agent(resource, _FAILS_PROBE):
+            if self.frozen and active and is_agent(resource, _AGENT_FAILING_PROBE):
                 self._objections.append(
                     f"{resource.id} would fail, as a restart of Pacemaker clears its node attribute"
                 )

@@ -67,10 +67,10 @@ def unprompted(lines: Iterable[str]) -> list[str]:
 
 def repair_lines(repair: Repair) -> Iterator[str]:
     for step in repair.steps:
-        yield from _step(step)
+        yield from _step_lines(step)
 
 
-def _step(step: Step) -> Iterator[str]:
+def _step_lines(step: Step) -> Iterator[str]:
     if isinstance(step, WriteFile):
         yield f"Change {step.path}:"
         before, after = step.before or b"", step.after or b""

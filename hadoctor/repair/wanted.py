@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.command import joined
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.facts.interfaces import Interfaces, Local
+from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Route
@@ -157,8 +157,8 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
     )
     return _NodeGroups(
         cluster,
-        {host.name: _needs(host, conf) for host in members},
-        {host.name: _needs(host, conf) for host in running if host not in members},
+        {host.name: _needed_action(host, conf) for host in members},
+        {host.name: _needed_action(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
         frozenset(host.name for host in running if runs_sample(_cmap(host))),
     )
@@ -239,7 +239,7 @@ def _separates(finding: Reported) -> bool:
     return lasting and bool(finding.finding.blocks or causal_role(finding).causes & _SEPARATES)
 
 
-def _needs(host: LiveHost, conf: Corosync) -> Needs | None:
+def _needed_action(host: LiveHost, conf: Corosync) -> Needs | None:
     drift = host.drift(conf)
     needs = (setting.needs for setting in drift or ())
     return None if drift is None else max(needs, default=Needs.NOTHING)
@@ -315,13 +315,15 @@ def _plan_netmasks(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterato
                 yield _netmask(cause, local, peer.length, ClusterContext.derived(host.facts))
 
 
-def _lacks_the_netmask(local: Local, peer: Local) -> bool:
+def _lacks_the_netmask(local: HostAddress, peer: HostAddress) -> bool:
     if local.literal.family != 4 or not peer.length < local.length == 32:
         return False
     return peer.network.holds(local.literal)
 
 
-def _netmask(finding: Reported, local: Local, length: int, cluster: ClusterContext) -> Procedure:
+def _netmask(
+    finding: Reported, local: HostAddress, length: int, cluster: ClusterContext
+) -> Procedure:
     """Plans a new netmask. The address is never missing, as IPv4 allows it twice with different lengths."""
 
     def command(verb: str, bits: int) -> tuple[str, ...]:
@@ -336,7 +338,7 @@ def _netmask(finding: Reported, local: Local, length: int, cluster: ClusterConte
     )
 
 
-def _local_address(host: LiveHost, address: str) -> Local | None:
+def _local_address(host: LiveHost, address: str) -> HostAddress | None:
     interfaces = host.facts.get(Interfaces)
     return interfaces.own(parse(address)) if isinstance(interfaces, Interfaces) else None
 

@@ -58,7 +58,7 @@ REQUIRED_PARTS = {
     "fencing": (ClusterPart.FENCING,),
 }
 """The parts of a node's state that must be known before each layer is called healthy."""
-SECTIONS = {
+SECTION_TITLES = {
     When.STATE: "in the current state:",
     When.SETUP: "in the configuration:",
     When.PAST: "in the logs:",
@@ -258,7 +258,7 @@ def _problems(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lin
     count = count_urgent([cause.findings for cause in causes])
     problems, causes = causes[:count], causes[count:]
     yield from full_cause_lines(problems, columns, verbose=verbose)
-    for when, title in SECTIONS.items():
+    for when, title in SECTION_TITLES.items():
         brief = False
         for number, cause in enumerate(
             cause for cause in causes if report_section(cause.findings) is when

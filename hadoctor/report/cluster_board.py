@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Report
 
-SUMMARY_MAX = 8
+MAX_SUMMARY_CAUSES = 8
 """The maximum number of causes that `summary` lists."""
 AFFECTED = ("warning", "~")
 """The style and sign for a node that suffers from a cause elsewhere."""
@@ -99,11 +99,13 @@ def summary(diagnosis: Diagnosis) -> Lines:
         with_nodes(cause, names, repeats=False).finding for cause in diagnosis.report.causes
     )
     yield [HANG, ("path", f"{plural(len(names), 'node')}: {describe_targets(diagnosis.report)}")]
-    for cause in causes[:SUMMARY_MAX]:
+    for cause in causes[:MAX_SUMMARY_CAUSES]:
         word, text = cause.reported.severity.word, printable(cause.reported.finding.message)
         yield [HANG, (word, word), ("code", f" {cause.reported.code} "), ("plain", text)]
     yield from _unreachable_lines(diagnosis)
-    more = f"{len(causes) - SUMMARY_MAX} more problems, and " * (len(causes) > SUMMARY_MAX)
+    more = f"{len(causes) - MAX_SUMMARY_CAUSES} more problems, and " * (
+        len(causes) > MAX_SUMMARY_CAUSES
+    )
     yield [("dim", f"-v shows {more}the whole diagnosis")]
     yield []
 

@@ -37,10 +37,10 @@ def preview_lines(
 def outcome_lines(outcome: DrillOutcome) -> Lines:
     node = printable(outcome.node)
     if outcome.away is not None:
-        yield from _leg_lines(f"{node} on standby", outcome.away)
+        yield from _phase_lines(f"{node} on standby", outcome.away)
         yield from (_outage_line(gap, gap.away, gap.seen_from) for gap in outcome.gaps)
     if outcome.back is not None:
-        yield from _leg_lines(f"{node} online again", outcome.back)
+        yield from _phase_lines(f"{node} online again", outcome.back)
         for gap in outcome.gaps:
             if gap.back is not None:
                 # After a comma, `seen_from` remarks on whether the sender held the address on the way into
@@ -56,7 +56,7 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
     yield [HANG, _verdict(outcome)]
 
 
-def _leg_lines(title: str, phase: DrillPhase) -> Lines:
+def _phase_lines(title: str, phase: DrillPhase) -> Lines:
     """Yields the lines for one half of the drill: going into standby, or coming back online."""
     yield [("code", title), ("plain", f": settled after {phase.seconds:.1f} s")]
     for move, seconds in phase.move_times.items():
@@ -120,8 +120,8 @@ def preview_object(expected: DrillPreview) -> dict[str, Any]:
 def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
     return {
         "passed": None if outcome.refused else outcome.passed,
-        "away": _leg_object(outcome.away),
-        "back": _leg_object(outcome.back),
+        "away": _phase_object(outcome.away),
+        "back": _phase_object(outcome.back),
         "addresses": [_gap_object(gap) for gap in outcome.gaps],
         "elsewhere": [move._asdict() for move in outcome.elsewhere],
         "aborted": outcome.aborted or None,
@@ -131,7 +131,7 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
     }
 
 
-def _leg_object(phase: DrillPhase | None) -> dict[str, Any] | None:
+def _phase_object(phase: DrillPhase | None) -> dict[str, Any] | None:
     if phase is None:
         return None
     moves = [

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from hadoctor.report.fold import ShownFinding
     from hadoctor.source import Span
 
-MANY_NOTES = 2
+MIN_FOLDED_NOTES = 2
 """If a finding repeats a note at this many further locations, only the first location is drawn."""
 MAX_TITLE_WORDS = 4
 """A fix title of up to this many words is left out if the corrected line shows the same; see
@@ -143,7 +143,7 @@ def marks_of(reported: Reported) -> Iterator[FrameMark]:
     for note in finding.notes:
         alike.setdefault((note.at.source.name, note.text), []).append(note.at)
     for (_, text), (first, *others) in alike.items():
-        if len(others) < MANY_NOTES:
+        if len(others) < MIN_FOLDED_NOTES:
             yield from (FrameMark(at, text, False) for at in (first, *others))
         else:
             lines = line_numbers(at.line for at in others)
@@ -289,7 +289,7 @@ def listing(findings: Sequence[ShownFinding], columns: int) -> Iterator[list[Pie
         yield []
 
 
-def count_unshared(findings: Sequence[ShownFinding]) -> int:
+def count_before_shared_row(findings: Sequence[ShownFinding]) -> int:
     """Returns the number of findings before the first one that would share a row of the compact list with
     others."""
     rows = [(entry.reported.finding.at.source.name, entry.reported.code) for entry in findings]

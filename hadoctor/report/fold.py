@@ -361,7 +361,7 @@ def mark_upgrades(
     )
 
 
-def without_dated(
+def omit_upgrade_findings(
     findings: Sequence[Reported], targets: Targets
 ) -> tuple[tuple[Reported, ...], str]:
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,

@@ -81,10 +81,10 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     findings = report.findings if remaining is None else remaining
     uncounted, older_release_line = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report.fold import mark_upgrades, without_dated
+        from hadoctor.report.fold import mark_upgrades, omit_upgrade_findings
 
         findings = mark_upgrades(findings, report.targets, least=2)
-        uncounted, older_release_line = without_dated(uncounted, report.targets)
+        uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
     folded = _fold_unless_full(findings, options)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
     if not (options.full and report.causes):
@@ -241,7 +241,7 @@ def _count_full_entries(
 ) -> int:
     """Returns how many findings fit in full. The others go into the compact list, where findings that share
     a row stay together."""
-    from hadoctor.report.entry import count_unshared
+    from hadoctor.report.entry import count_before_shared_row
     from hadoctor.report.terminal import wrapped
 
     minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:MIN_BLOCKING_SHOWN])
@@ -249,7 +249,10 @@ def _count_full_entries(
     # least two lines more than the `len(shown)` of a pure list.
     maximum = min(len(shown), (FINDING_LINES - len(shown)) // 2)
     # This tries all findings in full, then fewer and fewer, until the lines fit.
-    for number in (len(shown), *range(min(count_unshared(shown), len(shown) - 1), minimum, -1)):
+    for number in (
+        len(shown),
+        *range(min(count_before_shared_row(shown), len(shown) - 1), minimum, -1),
+    ):
         if number <= maximum:
             lines = wrapped(_finding_lines(shown, number, columns, fixable), columns)
             if sum(1 for _ in lines) <= FINDING_LINES:

@@ -10,7 +10,7 @@ from typing import TextIO
 from hadoctor.report.text import HANG, PROGRAM, Piece, width
 
 PAGE_WIDTH = 120
-PLAIN_TERMINALS = ("linux", "vt100", "vt102", "vt220", "dumb")
+ASCII_TERMINALS = ("linux", "vt100", "vt102", "vt220", "dumb")
 """Consoles whose fonts have no check marks."""
 TO_ASCII = str.maketrans(
     {"✓": "+", "✗": "x", "–": "-", "│": "|", "┆": ":", "→": "->", "…": "...", "—": "-", "•": "*"}
@@ -59,9 +59,9 @@ def columns_of(stream: TextIO) -> int:
 
 
 def supports_unicode(stream: TextIO) -> bool:
-    if _is_plain_locale():
+    if _is_c_locale():
         return False
-    if stream.isatty() and os.environ.get("TERM") in PLAIN_TERMINALS:
+    if stream.isatty() and os.environ.get("TERM") in ASCII_TERMINALS:
         return False
     try:
         "✓│".encode(getattr(stream, "encoding", None) or "utf-8")
@@ -70,7 +70,7 @@ def supports_unicode(stream: TextIO) -> bool:
     return True
 
 
-def _is_plain_locale() -> bool:
+def _is_c_locale() -> bool:
     """Returns whether the user has chosen the locale C or POSIX, which has no UTF-8.
 
     The encoding of the stream does not show that: Python switches to UTF-8 in these locales, and sets
@@ -140,7 +140,7 @@ def _rule_url(code: str) -> str:
 
 FALLBACK_INDENT = 4
 """The indentation of continuation lines, if aligning them with the text would leave too little room."""
-CONTINUED = " \\"
+LINE_CONTINUATION = " \\"
 _SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
 _HADOCTOR_COMMAND = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
 TextRange = tuple[int, int]
@@ -168,8 +168,8 @@ def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     has_text = in_command = False
     for (start, end), continues in _unbreakable_parts(text, columns - margin):
         length = width(text[start:end])
-        if has_text and used + 1 + length + continues * len(CONTINUED) > columns:
-            yield [*row, ("plain", CONTINUED * in_command)]
+        if has_text and used + 1 + length + continues * len(LINE_CONTINUATION) > columns:
+            yield [*row, ("plain", LINE_CONTINUATION * in_command)]
             row, used, has_text = [("plain", " " * margin)], margin, False
         if has_text:
             row.append(("plain", " "))

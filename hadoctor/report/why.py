@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.scheduler.why.answer import ExplainedClaim, Fact, GoalExplanation, Remedy, WhyAnswer
+from hadoctor.scheduler.why.answer import ExplainedClaim, Factor, GoalExplanation, Remedy, WhyAnswer
 from hadoctor.source import Span
 from hadoctor.util.formats import WHY
 
@@ -43,7 +43,7 @@ def lines(answer: WhyAnswer) -> Iterator[Line]:
     for number, explained_claim in enumerate(answer.topics):
         # An empty line separates the claim from whatever was written before it.
         yield from [[]] * bool(number or not repeats_claim)
-        yield from _topic_lines(explained_claim, "code" if answer.well else style, answer.scheduler)
+        yield from _claim_lines(explained_claim, "code" if answer.well else style, answer.scheduler)
     yield from [[]] * bool(answer.notes)
     yield from (_line(0, note) for note in answer.notes)
 
@@ -69,7 +69,7 @@ def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
         yield from terminal.short_incident(incident, history)
 
 
-def _topic_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
+def _claim_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
     claim, explanation = explained_claim
     reasons = explanation.reasons
     if not reasons:
@@ -89,7 +89,7 @@ def _topic_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) ->
 
 
 def _reason_lines(
-    prefix: str, summary: str, factors: tuple[Fact, ...], style: str, indent: int
+    prefix: str, summary: str, factors: tuple[Factor, ...], style: str, indent: int
 ) -> Iterator[Line]:
     """Yields a reason: `prefix` and `summary` as a sentence, then each factor with its details."""
     summary_is_only_factor = [factor.text for factor in factors] == [summary]
@@ -146,7 +146,7 @@ def write_json(
         | {"name": name, "incident": None}
     )
     if answer:
-        document |= answer._asdict() | {"topics": [*map(_topic_data, answer.topics)]}
+        document |= answer._asdict() | {"topics": [*map(_claim_object, answer.topics)]}
     if past and past.incident:
         from hadoctor.report.history import incident_object
 
@@ -154,14 +154,14 @@ def write_json(
     stream.write(json.dumps(document, indent=2) + "\n")
 
 
-def _topic_data(explained_claim: ExplainedClaim) -> dict[str, Any]:
+def _claim_object(explained_claim: ExplainedClaim) -> dict[str, Any]:
     goal, _, reasons, remedies, limit = explained_claim.explanation
     return {
         "claim": explained_claim.claim,
         "goal": {**goal._asdict(), "aim": goal.aim.value},
         "reasons": [
             # The JSON key for the factors is "facts".
-            {"summary": reason.summary, "facts": [*map(_fact_data, reason.facts)]}
+            {"summary": reason.summary, "facts": [*map(_factor_object, reason.facts)]}
             for reason in reasons
         ],
         "remedies": [
@@ -172,6 +172,6 @@ def _topic_data(explained_claim: ExplainedClaim) -> dict[str, Any]:
     }
 
 
-def _fact_data(factor: Fact) -> dict[str, Any]:
+def _factor_object(factor: Factor) -> dict[str, Any]:
     at = factor.at and {"path": factor.at.source.name, "line": factor.at.line}
     return {**factor._asdict(), "kind": factor.kind.name.lower().replace("_", "-"), "at": at}

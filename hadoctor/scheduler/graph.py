@@ -11,7 +11,7 @@ from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, t
 
 from hadoctor.collect.probe.pacemaker import read_cluster
 from hadoctor.collect.probe.query import parse_xml_output
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.status import mark_fenced, node_states
@@ -128,12 +128,14 @@ def predict_transition(scheduler: Scheduler, cib: bytes) -> TransitionOutcome:
     known = {resource.id for resource in state.resources}
     for phase, name, node in sorted(steps):
         # In an old status, the instances of an anonymous clone have numbers.
-        id_ = name if name in known else plain(name)
+        id_ = name if name in known else without_instance_number(name)
         if _PHASES[phase] == "stop":
             instances.pop((id_, node), None)
         elif _PHASES[phase] != "demote" or (id_, node) in instances:
             instances[id_, node] = _PHASES[phase] == "promote"
-    stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
+    stopping = frozenset(
+        without_instance_number(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop"
+    )
     after = _group_by_resource(instances, state)
     action_count = sum(action.tag != "pseudo_event" for action in actions)
     return TransitionOutcome(
@@ -179,7 +181,7 @@ def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByRes
             # The guest node in the container `web-docker-0` is named `web-0`.
             hosts[f"{container[1]}-{container[2]}"] = node
     for (id_, node), promoted in instances.items():
-        nodes, host = placement.setdefault(plain(id_), {}), hosts.get(node, node)
+        nodes, host = placement.setdefault(without_instance_number(id_), {}), hosts.get(node, node)
         nodes[host] = promoted or nodes.get(host, False)
     return placement
 
@@ -191,7 +193,9 @@ def _normalize_summary(summary: Iterable[SummaryEntry]) -> Iterator[SummaryEntry
         task = "unfence" if task == "fence (on)" else task.partition(" ")[0]
         if task != "leave":
             node = planned.node.partition(" ")[0]
-            yield planned._replace(task=task, resource=plain(planned.resource), node=node)
+            yield planned._replace(
+                task=task, resource=without_instance_number(planned.resource), node=node
+            )
 
 
 # Records a planned transition in the status of a CIB, as if all its actions had succeeded.

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.facts.node.cluster import ClusterState, ResourceState, plain
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question, Reasons, WaitFinder
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -54,7 +54,11 @@ def active_nodes(
     online = {node.name for node in state.nodes if node.online and not node.pending}
     placement: dict[str, ActiveNodes] = {}
     for resource in state.resources:
-        name = resource.parents[0] if guest_node_name(resource) else plain(resource.id)
+        name = (
+            resource.parents[0]
+            if guest_node_name(resource)
+            else without_instance_number(resource.id)
+        )
         if name in pacemaker.resources and not resource.orphaned:
             name = resource.id if apart else name
             nodes = tuple(node for node in resource.nodes if node in online)
@@ -95,7 +99,11 @@ def _instance_moves(
         {fence_device.id for fence_device in pacemaker.fence_devices},
     )
     for id_, old in active_nodes(before, pacemaker, apart=True).items():
-        new = ActiveNodes() if plain(id_) in devices else placed_after.get(id_, ActiveNodes())
+        new = (
+            ActiveNodes()
+            if without_instance_number(id_) in devices
+            else placed_after.get(id_, ActiveNodes())
+        )
         gained = tuple(node for node in new.nodes if node not in old.nodes)
         if gained and old.nodes:
             yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from hadoctor.facts.reasons import Question, Reason, Reasons, SchedulerAnswer
 from hadoctor.scheduler.preview import Situation
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
-from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
 from hadoctor.scheduler.why.search import Search
 
 RUN_LIMIT_RANGE = range(20, 101)
@@ -15,7 +15,7 @@ RUN_LIMIT_RANGE = range(20, 101)
 MAX_TOTAL_BYTES = 4_000_000
 """The limit for the size of the CIBs of all runs together. Unlike a time limit, it gives the same answers
 on a busy machine."""
-MAX_FACTS = 6
+MAX_FACTORS = 6
 """The maximum number of clauses in the line for one reason."""
 
 
@@ -43,25 +43,25 @@ def find_reasons(
     return Reasons(answers)
 
 
-def _format_reason(summary: str, factors: Sequence[Fact], lost_node: str) -> Reason:
+def _format_reason(summary: str, factors: Sequence[Factor], lost_node: str) -> Reason:
     """Returns a reason as one line. That `lost_node` is absent or in standby is left out, unless nothing
     else remains."""
-    known_kinds = (FactKind.ABSENT, FactKind.STANDBY)
+    known_kinds = (FactorKind.ABSENT, FactorKind.STANDBY)
     new_factors = [
         factor
         for factor in factors
         if not (factor.kind in known_kinds and factor.node == lost_node)
     ] or factors
-    texts = list(map(_format_fact, new_factors))
-    if len(texts) > MAX_FACTS:  # A chain ends with its cause.
+    texts = list(map(_format_factor, new_factors))
+    if len(texts) > MAX_FACTORS:  # A chain ends with its cause.
         # Shorten the middle: keep the first two clauses and the last three, and count the others.
-        texts[2 : 3 - MAX_FACTS] = [f"{len(texts) - MAX_FACTS + 1} more facts"]
+        texts[2 : 3 - MAX_FACTORS] = [f"{len(texts) - MAX_FACTORS + 1} more facts"]
     return Reason(
         summary, "; ".join(texts), frozenset(factor.id for factor in factors if factor.id)
     )
 
 
-def _format_fact(factor: Fact) -> str:
+def _format_factor(factor: Factor) -> str:
     if not factor.details:
         return factor.text
     start = f"{factor.text[:-1]}; " if factor.text.endswith(")") else f"{factor.text} ("

@@ -179,7 +179,7 @@ class Parser:
         self.text, (self.at, self.end) = text, block
         self.verbatim, self.session, self.root = verbatim, session, root
         self.depth = 0
-        self.fresh = True
+        self.at_line_start = True
         """Whether nothing of the current line has been read."""
         self.lead: int | None = None
         """The start of the current line; None after its first command was read."""
@@ -205,7 +205,7 @@ class Parser:
         self.depth += 1
         # `_BLANKS` always matches, even if there are no blanks.
         while self._take(_BLANKS) and self.at < self.end:
-            if self.fresh and (line := self._begin_line()):
+            if self.at_line_start and (line := self._begin_line()):
                 steps.append(ShellStep(line, ""))
             elif (keyword := self._peek(_KEYWORD)) and any(
                 keyword[0] in construct_closers for construct_closers in self.closers
@@ -232,7 +232,7 @@ class Parser:
 
     def _begin_line(self) -> RawLine | None:
         """Skips the prompt at the start of a line. Returns the whole line if it is in another language."""
-        self.fresh, self.lead = False, self.at
+        self.at_line_start, self.lead = False, self.at
         if match := self._peek(self.verbatim):
             self._take(_LOGICAL_LINE)
             return RawLine(match.lastgroup or "", match.start(), self.at)
@@ -247,7 +247,7 @@ class Parser:
 
     def _read_here_documents(self) -> None:
         """Reads the here-documents of the line that has just ended."""
-        self.fresh = True
+        self.at_line_start = True
         for document in self.waiting:
             # In a pasted session, the shell has printed the prompt `> ` before each line.
             prompted = self.session and self.text.startswith("> ", self.at)
@@ -265,7 +265,7 @@ class Parser:
         if literal or self.depth > MAX_NESTING:
             return [WordPart(WordPartKind.TEXT, start, self.at, quoted=True)]
         line_parser = Parser(self.text, (start, self.at), self.verbatim)
-        line_parser.depth, line_parser.fresh = self.depth + 1, False
+        line_parser.depth, line_parser.at_line_start = self.depth + 1, False
         return line_parser.quoted("")
 
     def _node(self) -> Node | None:

@@ -67,11 +67,11 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
             raise
         # The new text is already in place, so it is no error if the file system cannot sync a folder.
         with contextlib.suppress(OSError):
-            sync(folder)
+            sync_folder(folder)
     return before.st_nlink - 1
 
 
-def put(path: str, data: bytes) -> None:
+def write_file(path: str, data: bytes) -> None:
     """Writes a new or existing file. The old content stays if the new one cannot be written."""
     if os.path.exists(path) and (not os.path.isfile(path) or _is_output(path)):
         # A pipe, a terminal or /dev/stdout: just append to it.
@@ -143,7 +143,7 @@ def _copy_attributes(handle: int, target: str, before: os.stat_result) -> None:
         os.setxattr(handle, name, os.getxattr(target, name))
 
 
-def sync(folder: str) -> None:
+def sync_folder(folder: str) -> None:
     """Syncs a folder: without this, a renamed or new file in it may not be on disk yet."""
     handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:

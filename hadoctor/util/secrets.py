@@ -16,9 +16,11 @@ _CERTAIN_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|toke
 _NAME = _CERTAIN_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Such a parameter says where the secret is, or how it is used."""
-_MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+_TYPO_CHECKED_NAMES = (
+    b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+)
 """The names whose misspellings count as well."""
-_TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _MISSPELT.split()]
+_TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _TYPO_CHECKED_NAMES.split()]
 """Each of these names, with the number of typos that is tolerated."""
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
 """Ordinary words that are within that number of typos."""
@@ -97,11 +99,15 @@ def mentions_secret(text: bytes) -> bool:
     return any(_suspect_names(text))
 
 
-def secrets(text: bytes) -> list[tuple[int, int]]:
+def secret_places(text: bytes) -> list[tuple[int, int]]:
     """Returns the start and end of each secret in a text, in order. In a damaged line, a range covers
     everything that may belong to the secret."""
     merged: list[tuple[int, int]] = []
-    places = [*keys(text), *values(text, _damaged_value), *_positional_passwords(text)]
+    places = [
+        *corosync_key_places(text),
+        *secret_value_places(text, _damaged_value),
+        *_positional_passwords(text),
+    ]
     for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
             merged[-1] = merged[-1][0], max(end, merged[-1][1])
@@ -168,7 +174,7 @@ def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tup
 
 def mask_secrets(text: bytes) -> bytes:
     """Returns the text without its secrets. Positions and line numbers stay valid."""
-    return starred(text, secrets(text))
+    return starred(text, secret_places(text))
 
 
 def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
@@ -179,7 +185,7 @@ def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
     return bytes(result)
 
 
-def keys(text: bytes) -> Iterator[tuple[int, int]]:
+def corosync_key_places(text: bytes) -> Iterator[tuple[int, int]]:
     """Yields the places of totem.key: in a corosync.conf, a comment, or the output of corosync-cmapctl."""
     if b"key" in text:
         line = rb"(?m)(?:^|[{#\r])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(\S[^\r\n]*)"
@@ -205,7 +211,7 @@ def _stripped(match: re.Match[bytes]) -> tuple[int, int]:
     return match.start(1), match.start(1) + len(match[1].rstrip())
 
 
-def values(
+def secret_value_places(
     text: bytes, value_after: Callable[[re.Match[bytes]], tuple[int, int]]
 ) -> Iterator[tuple[int, int]]:
     """Yields the places of the values that belong to secret names, and of passwords in URLs. `value_after`
@@ -430,7 +436,9 @@ class Masks:
         known: set[bytes] = set()
         public = set(vocabulary)
         for cib in cibs:
-            known.update(cib[start:end] for start, end in values(cib, lambda _: (0, 0)))
+            known.update(
+                cib[start:end] for start, end in secret_value_places(cib, lambda _: (0, 0))
+            )
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
             public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
         # A password of up to three characters would match too many other words.
@@ -479,15 +487,15 @@ def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
 
     masked, position = bytearray(data), 0
     changes = (change.span(2) for change in _CHANGE.finditer(data) if is_secret_name(change[1]))
-    for start, end in (*values(data, value_after), *changes):
+    for start, end in (*secret_value_places(data, value_after), *changes):
         masked[start:end] = _stars(data[start:end])
-    for start, end in sorted(keys(data), key=lambda place: (place[0], -place[1])):
+    for start, end in sorted(corosync_key_places(data), key=lambda place: (place[0], -place[1])):
         if start >= position:
-            masked[start:end], position = _stand_in(data[start:end]), end
+            masked[start:end], position = _replacement_key(data[start:end]), end
     return bytes(masked)
 
 
-def _stand_in(key: bytes) -> bytes:
+def _replacement_key(key: bytes) -> bytes:
     """Returns a replacement for a key, with the same length and syntax, and equal for equal keys."""
     # A digest keeps different keys different. A short or monotonous key could be guessed from it, and gets
     # stars.

@@ -127,7 +127,10 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
     An IP address need not wait for DRBD, because clients do not connect to DRBD. They connect to a service
     on top of it, which has its own order constraint."""
     primitives = list(clone.primitives())
-    if any(primitive.traits.unordered or primitive.traits.generated for primitive in primitives):
+    if any(
+        primitive.traits.colocated_without_order or primitive.traits.generated
+        for primitive in primitives
+    ):
         return False
     only_addresses = all(map(is_address, resource.primitives()))
     return not (only_addresses and all(is_agent(primitive, DRBD_AGENT) for primitive in primitives))

@@ -74,14 +74,16 @@ def unknown_section(corosync: Corosync) -> Findings:
     broken = broken_head_lines(corosync.document)
     for place in outline(corosync.document):
         section = place.node
-        if not isinstance(section, Section) or is_known_section(corosync.schema, place.own_path):
+        if not isinstance(section, Section) or is_known_section(
+            corosync.schema, place.section_path
+        ):
             continue
         if place.path and not is_known_section(corosync.schema, place.path):
             continue  # The enclosing section is already reported as unknown.
         if (
             not section.name
             or section.name_span.line in broken
-            or place.own_path in _COROSYNC_1_SECTIONS
+            or place.section_path in _COROSYNC_1_SECTIONS
         ):
             continue  # COR036, COR002, COR011 and COR025 report these.
         if illegal_characters(section.name) and any(
@@ -123,8 +125,8 @@ def _unknown_section_finding(corosync: Corosync, place: TreePosition, section: S
         for known_path in corosync.schema.sections
         if known_path.rpartition(".")[2] == section.name
     )
-    release_remark = describe_supporting_releases(place.own_path, corosync.target)
-    meant = suggest_section(corosync.schema, place.own_path)
+    release_remark = describe_supporting_releases(place.section_path, corosync.target)
+    meant = suggest_section(corosync.schema, place.section_path)
     fix = None
     message = f"unknown section '{name}'{where}"
     if release_remark:

@@ -130,7 +130,7 @@ def _check_uidgid_file(document: Document) -> Iterator[Finding | Unchecked]:
         )
     for place in outline(document):
         item = place.node
-        if isinstance(item, Section) and place.own_path != "uidgid":
+        if isinstance(item, Section) and place.section_path != "uidgid":
             yield _unknown_name_finding(item.name_span, "section")
         elif isinstance(item, Pair):
             if f"{place.path}.{item.key}".lstrip(".") in _ALLOWED_KEYS:

@@ -54,11 +54,11 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import Crossing, nameless
+from hadoctor.facts.node.firewall import FirewallContext, unresolved_names
 from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import absent
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
@@ -86,11 +86,11 @@ WHY_DROPPED = "these packets arrive at the interface, but do not get through the
 )
 def cluster_port_blocked(
     corosync: Corosync,
-    crossing: Crossing,
+    crossing: FirewallContext,
     running: RunningMap | Unknown,
     knet: KnetLinks | Unknown,
     log: Log | Unknown,
-    packet_paths: Trails | Unknown,
+    packet_paths: PacketPaths | Unknown,
 ) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
@@ -99,7 +99,7 @@ def cluster_port_blocked(
         )
         return
     rules = crossing.rules
-    for name in nameless(corosync, host) if rules.tables or rules.doubts else ():
+    for name in unresolved_names(corosync, host) if rules.tables or rules.doubts else ():
         why = f"whether the firewall blocks '{name}': its address is unknown"
         yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
@@ -162,7 +162,7 @@ def _is_lost_one_way(
     )
 
 
-def _is_seen_dropped(obstacle: FirewallObstacle, packet_paths: Trails | Unknown) -> bool:
+def _is_seen_dropped(obstacle: FirewallObstacle, packet_paths: PacketPaths | Unknown) -> bool:
     """Returns whether exactly these packets arrive at the interface, but none gets through the firewall."""
     paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails
     dropped_from = {

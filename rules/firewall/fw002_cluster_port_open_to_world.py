@@ -48,7 +48,7 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -62,7 +62,7 @@ from hadoctor.rule import Findings, rule
     advice="accept this port only from the other nodes",
     deliberate=True,
 )
-def cluster_port_open_to_world(corosync: Corosync, crossing: Crossing) -> Findings:
+def cluster_port_open_to_world(corosync: Corosync, crossing: FirewallContext) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.

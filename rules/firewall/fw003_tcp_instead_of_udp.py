@@ -48,7 +48,7 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -67,7 +67,7 @@ from ._packets import near_miss_things
     explains=("FW001",),
     advice="accept udp instead of tcp",
 )
-def tcp_instead_of_udp(corosync: Corosync, crossing: Crossing) -> Findings:
+def tcp_instead_of_udp(corosync: Corosync, crossing: FirewallContext) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.

@@ -50,7 +50,7 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -69,7 +69,7 @@ from ._packets import near_miss_things
     explains=("FW001",),
     advice="accept the port that the cluster uses",
 )
-def port_range_mismatch(corosync: Corosync, crossing: Crossing) -> Findings:
+def port_range_mismatch(corosync: Corosync, crossing: FirewallContext) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.

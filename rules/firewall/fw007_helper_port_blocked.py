@@ -59,7 +59,7 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -79,7 +79,7 @@ from ._packets import affected_things, obstacle_evidence
 )
 def helper_port_blocked(
     corosync: Corosync,
-    crossing: Crossing,
+    crossing: FirewallContext,
     services: Services | Unknown,
     cluster: ClusterState | Unknown,
 ) -> Findings:

@@ -66,7 +66,7 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
@@ -80,7 +80,7 @@ from ._discovery import find_blocked_discovery
 
 @rule("FW008", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def neighbour_discovery_blocked(
-    corosync: Corosync, crossing: Crossing, interfaces: Interfaces
+    corosync: Corosync, crossing: FirewallContext, interfaces: Interfaces
 ) -> Findings:
     if isinstance(crossing.host, Unknown):
         return  # FW001 reports that.

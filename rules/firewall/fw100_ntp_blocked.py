@@ -46,7 +46,7 @@ COMMIT
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.host import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -78,7 +78,7 @@ WHY = "the clock drifts away from those of the other nodes"
     explains=("TIM003",),
     advice="accept outgoing UDP packets to port 123",
 )
-def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Findings:
+def ntp_blocked(clock: Clock, crossing: FirewallContext, interfaces: Interfaces) -> Findings:
     servers = clock.state.servers if clock.state else ()
     # ntpd sends its requests from port 123; other daemons use any free port.
     source_port = NTP_PORT if any(daemon.kind == "ntp" for daemon in clock.running) else EPHEMERAL

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from hadoctor.facts.node.packet_paths import Measured
+from hadoctor.facts.node.packet_paths import MeasuredPaths
 from hadoctor.facts.node.pings import Ping
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition
@@ -12,14 +12,14 @@ BAD_PATH_EFFECTS = Condition.CUT_OFF | Condition.RING_UNSTABLE
 """The conditions that a bad path leads to."""
 
 
-def describe_path(measured: Measured, bad: Sequence[Ping]) -> str:
+def describe_path(measured: MeasuredPaths, bad: Sequence[Ping]) -> str:
     """Returns a phrase such as `between n1 and n2 on link 0`."""
     others = listed(ping.name for ping in bad)
     others = f"{len(bad)} nodes ({others})" if bad[1:] else others
     return f"between {measured.pings.name} and {others} on link {bad[0].link}"
 
 
-def describe_suspects(measured: Measured, bad: Sequence[Ping], good: Sequence[Ping]) -> str:
+def describe_suspects(measured: MeasuredPaths, bad: Sequence[Ping], good: Sequence[Ping]) -> str:
     """Returns the names of the nodes whose connection should be checked.
 
     `bad` and `good` are this node's pings on one link with and without the fault. If there is a good one,

@@ -7,7 +7,7 @@ from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.network import Carriers, Routes
-from hadoctor.facts.node.running import RunningMap, number, own_interfaces
+from hadoctor.facts.node.running import RunningMap, own_interfaces, parse_unsigned
 
 MIN_MEASURED_MTU = 560
 """A data MTU below this many bytes is not a measurement: until knet has one, it assumes packets of 576
@@ -103,7 +103,7 @@ def find_small_interfaces(
     unusual. Each comes with the size of corosync's largest packet and the number of dropped packets."""
     if running.keys.get("totem.transport") not in ("udp", "udpu"):
         return
-    longest = number(running.keys.get("totem.netmtu")) or DEFAULT_NETMTU
+    longest = parse_unsigned(running.keys.get("totem.netmtu")) or DEFAULT_NETMTU
     for interface in own_interfaces(running, interfaces).values():
         carrier = carriers.get(interface.name)
         increases = carrier.new if carrier is not None else {}

@@ -35,7 +35,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.network import Qdiscs, Routes
-from hadoctor.facts.node.packet_paths import Measured
+from hadoctor.facts.node.packet_paths import MeasuredPaths
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -58,7 +58,7 @@ def traffic_disturbed(
     running: RunningMap | Unknown,
     knet: KnetLinks | Unknown,
     ring: Ring | Unknown,
-    measured: Measured | Unknown,
+    measured: MeasuredPaths | Unknown,
 ) -> Findings:
     dead = {route.interface for route, _ in dead_routes(routes, running, knet, ring)}
     if isinstance(running, Unknown) and running.kind is Missing.NO_ANSWER:

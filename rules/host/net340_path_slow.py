@@ -41,7 +41,7 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import Measured, OnPath
+from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.pings import Ping
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -51,7 +51,7 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
 
 
 @rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BAD_PATH_EFFECTS)
-def path_slow(measured: Measured) -> Findings:
+def path_slow(measured: MeasuredPaths) -> Findings:
     for bad, good in measured.by_link(measured.slow):
         worst = max(bad, key=lambda ping: ping.round_trip)
         limit, why = _describe_limit(measured, worst)
@@ -71,7 +71,7 @@ def path_slow(measured: Measured) -> Findings:
         )
 
 
-def _describe_limit(measured: Measured, ping: Ping) -> tuple[str, str]:
+def _describe_limit(measured: MeasuredPaths, ping: Ping) -> tuple[str, str]:
     """Returns a phrase that compares the round trip with the relevant timeout, and the consequence."""
     token, timeout = f"the token timeout of {measured.token} ms", measured.ping_timeout(ping.link)
     if ping.round_trip > measured.token:

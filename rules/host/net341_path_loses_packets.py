@@ -42,7 +42,7 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import Measured, OnPath
+from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -59,7 +59,7 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
     # MTU as a consequence.
     explains=("NET022",),
 )
-def path_loses_packets(measured: Measured) -> Findings:
+def path_loses_packets(measured: MeasuredPaths) -> Findings:
     for ping in measured.pings.pings:
         if ping.limited or not ping.answered:
             reason = "may be rate-limited" if ping.answered else "get no answer"

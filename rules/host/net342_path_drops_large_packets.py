@@ -41,7 +41,7 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import Measured, OnPath
+from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -50,7 +50,7 @@ from ._measured import describe_path, describe_suspects, path_things
 
 
 @rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)
-def path_drops_large_packets(measured: Measured) -> Findings:
+def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
     for bad, good in measured.by_link(lambda ping: ping.large_lost):
         worst = min(bad, key=lambda ping: ping.largest)
         yield Finding(

@@ -51,7 +51,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.network import Routes
-from hadoctor.facts.node.packet_paths import Measured, OnPath
+from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
@@ -75,7 +75,7 @@ WHY = "packets for {} go to whichever host answered last"
     explains=("NET341",),
 )
 def address_used_twice(
-    measured: Measured,
+    measured: MeasuredPaths,
     routes: Routes | Unknown,
     running: RunningMap | Unknown,
     knet: KnetLinks | Unknown,

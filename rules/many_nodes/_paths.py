@@ -105,7 +105,7 @@ def pings_by_pair(peers: Peers, link: int) -> dict[Pair, Ping]:
 def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
     """Returns what the first node of each pair reports about its link to the second, if both run
     corosync."""
-    by_id = {running.own_id: peer for peer, running in peers.each(RunningMap)}
+    by_id = {running.local_nodeid: peer for peer, running in peers.each(RunningMap)}
     return {
         (peer, by_id[state.nodeid]): state
         for peer, knet in peers.each(KnetLinks)
@@ -117,7 +117,9 @@ def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
 def separated_pairs(peers: Peers) -> list[Pair]:
     """Returns the pairs of nodes that both run corosync, but not in the same ring."""
     views = [
-        (peer, cmap.own_id, cmap.joined) for peer, cmap in peers.each(RunningMap) if cmap.own_id
+        (peer, cmap.local_nodeid, cmap.joined)
+        for peer, cmap in peers.each(RunningMap)
+        if cmap.local_nodeid
     ]
     return [
         (first, second)

@@ -80,9 +80,9 @@ def nodeid_conflict(peers: Peers) -> Findings:
 def _effective_nodeid(peer: Peer) -> tuple[int, Span]:
     """Returns the id that the daemon has, or else the id that it would find, with the evidence for it."""
     running = peer.get(RunningMap)
-    if not isinstance(running, Unknown) and running.own_id:
-        text = f"runtime.votequorum.this_node_id = {running.own_id}"
-        return running.own_id, peer.evidence("corosync-cmapctl", text)
-    node = peer.taken_for
+    if not isinstance(running, Unknown) and running.local_nodeid:
+        text = f"runtime.votequorum.this_node_id = {running.local_nodeid}"
+        return running.local_nodeid, peer.evidence("corosync-cmapctl", text)
+    node = peer.corosync_node
     nodeid = 0 if node is None else node.nodeid or 0
     return nodeid, peer.evidence("hostname", peer.hostname)

@@ -58,7 +58,7 @@ totem {
 
 from itertools import combinations
 
-from hadoctor.facts.node.packet_paths import Trail, Trails
+from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
@@ -95,7 +95,7 @@ def multicast_lost(peers: Peers) -> Findings:
     # problem.
     if len({(cmap.group, cmap.port(0)) for cmap in running.values()}) > 1:
         return
-    packet_paths = dict(peers.each(Trails))
+    packet_paths = dict(peers.each(PacketPaths))
     if any(paths.strangers for paths in packet_paths.values()):
         return
     if not peers.simultaneous:

@@ -34,7 +34,7 @@ Never.
 * corosync.conf(5): mcastport
 """
 
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.links import DEFAULT_PORT
@@ -61,7 +61,7 @@ def port_differs(peers: Peers) -> Findings:
     for link in peers.links:
         key = f"totem.interface.{link}.mcastport"
         ports = {
-            peer: number(running.keys.get(key)) or _default_port(peer, link)
+            peer: parse_unsigned(running.keys.get(key)) or _default_port(peer, link)
             for peer, running in peers.each(RunningMap)
             if key in running.keys or link in running.links
         }

@@ -60,7 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import overridden
+from hadoctor.model.addresses import is_bindnetaddr_overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import links
@@ -87,7 +87,7 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
         # of the networks that are named.
         if not groups or set.intersection(*local_networks).isdisjoint(networks.values()):
             continue
-        ignored = all(overridden(peer.corosync, link) for peer in networks)
+        ignored = all(is_bindnetaddr_overridden(peer.corosync, link) for peer in networks)
         yield Finding(
             f"bindnetaddr names different networks: {format_groups(groups)}",
             *group_locations(groups, spans.__getitem__),

@@ -53,7 +53,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import Network, network, overridden
+from hadoctor.model.addresses import Network, is_bindnetaddr_overridden, network
 from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
@@ -68,7 +68,7 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
         bind = parse(entry.text) if entry else None
         if not entry or not isinstance(bind, Literal) or bind.family != 4 or bind in addresses:
             continue
-        unused = corosync.target.since("3.0") and overridden(corosync, number)
+        unused = corosync.target.since("3.0") and is_bindnetaddr_overridden(corosync, number)
         # If no interface is in that network, the interfaces say nothing about its mask.
         if isinstance(interfaces, Interfaces) and interfaces.near(bind):
             local = interfaces.broadcast_of(bind)

@@ -47,7 +47,7 @@ nodelist {
 from hadoctor.defect import NotInNodelist
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
@@ -83,7 +83,7 @@ def local_node_not_in_nodelist(
         and corosync.nodes
         and corosync.target.since("3.0")
     ):
-        yield from _check_on_host(corosync, Here(interfaces, identity, names))
+        yield from _check_on_host(corosync, LocalNodeFinder(interfaces, identity, names))
         return
     if isinstance(interfaces, Unknown):
         if interfaces.kind is not Missing.NOT_GIVEN:  # The input exists, but is of no use.
@@ -105,7 +105,7 @@ def local_node_not_in_nodelist(
         yield Unchecked(why, corosync.nodes[0].span)
 
 
-def _check_on_host(corosync: Corosync, host: Here) -> Findings:
+def _check_on_host(corosync: Corosync, host: LocalNodeFinder) -> Findings:
     """Repeats corosync's search for its own node, with the facts of the host itself."""
     node = host.node(corosync)
     place = corosync.nodes[0].span

@@ -59,7 +59,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import network, overridden
+from hadoctor.model.addresses import is_bindnetaddr_overridden, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
@@ -90,7 +90,9 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 fix=guided("use a network of this host"),
             )
         elif (
-            isinstance(interfaces, Interfaces) and not same_network and overridden(corosync, number)
+            isinstance(interfaces, Interfaces)
+            and not same_network
+            and is_bindnetaddr_overridden(corosync, number)
         ):
             same_family = (
                 address for address in interfaces.addresses if address.literal.family == bind.family
@@ -108,7 +110,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                     at=entry.span,
                 ),
             )
-        elif overridden(corosync, number):
+        elif is_bindnetaddr_overridden(corosync, number):
             node_entries = [
                 node.addresses[number] for node in corosync.nodes if number in node.addresses
             ]

@@ -55,7 +55,7 @@ from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
@@ -77,7 +77,9 @@ def hosts_conflict(
     local = None
     if isinstance(interfaces, Interfaces) and not isinstance(identity, Unknown):
         local = (
-            None if isinstance(names, Unknown) else Here(interfaces, identity, names).node(corosync)
+            None
+            if isinstance(names, Unknown)
+            else LocalNodeFinder(interfaces, identity, names).node(corosync)
         )
     owners: dict[Literal, tuple[NodelistNode, Entry]] = {}
     for node in corosync.nodes:
@@ -150,7 +152,9 @@ def _nodelist_addresses(
         literal: entry
         for literal, entry in parsed.items()
         if isinstance(literal, Literal)
-        and not (isinstance(interfaces, Interfaces) and interfaces.denies(node, literal, local))
+        and not (
+            isinstance(interfaces, Interfaces) and interfaces.contradicts(node, literal, local)
+        )
     }
 
 

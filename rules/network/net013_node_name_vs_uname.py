@@ -57,7 +57,7 @@ nodelist {
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -71,7 +71,7 @@ def node_name_vs_uname(
 ) -> Findings:
     if corosync.target.before("3.0"):
         return
-    node = Here(interfaces, identity, names).node(corosync)
+    node = LocalNodeFinder(interfaces, identity, names).node(corosync)
     if not isinstance(node, NodelistNode) or node.name is None:
         return
     hostname = identity.hostname

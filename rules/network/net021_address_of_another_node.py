@@ -40,7 +40,7 @@ Never.
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
@@ -54,7 +54,7 @@ from hadoctor.thing import links
 def address_of_another_node(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:
-    host = Here(interfaces, identity, names)
+    host = LocalNodeFinder(interfaces, identity, names)
     own_node = host.node(corosync)
     if not isinstance(own_node, NodelistNode):
         return

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Hashable, Iterator
 
-from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, Trail, Trails
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPaths, Trail
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
@@ -36,7 +36,7 @@ class AffectedPaths:
         return Severity.WARNING if all(path.member for path in self.paths) else None
 
 
-def group_paths(paths: Trails, key_of: Callable[[Trail], Hashable]) -> Iterator[AffectedPaths]:
+def group_paths(paths: PacketPaths, key_of: Callable[[Trail], Hashable]) -> Iterator[AffectedPaths]:
     """Yields the packet paths, grouped by the result of `key_of`. Skips paths for which that result is false or
     empty."""
     groups: dict[Hashable, list[Trail]] = {}

@@ -43,7 +43,7 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -63,7 +63,7 @@ MIN_DROPPED_SHARE = 0.1
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,
 )
-def packets_dropped_here(paths: Trails) -> Findings:
+def packets_dropped_here(paths: PacketPaths) -> Findings:
     for group in group_paths(paths, lambda path: _drop_stage(path, paths)):
         path = group.first
         if _drop_stage(path, paths) == WRONG_INTERFACE and path.incoming:
@@ -89,7 +89,7 @@ def packets_dropped_here(paths: Trails) -> Findings:
         )
 
 
-def _drop_stage(path: Trail, paths: Trails) -> str:
+def _drop_stage(path: Trail, paths: PacketPaths) -> str:
     """Returns where this node drops the packets of a path, or an empty string if it drops none or too
     few."""
     # If some packets pass, one more dropped packet is required as evidence.
@@ -100,17 +100,17 @@ def _drop_stage(path: Trail, paths: Trails) -> str:
         )
         filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= MIN_PACKETS
         return WRONG_INTERFACE if on_other_interface and filtered else FIREWALL
-    if not (path.rejected and paths.at_socket):
+    if not (path.rejected and paths.has_socket_drops):
         return ""
     return BAD_CHECKSUM if _counter_grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
 
 
-def _counter_grew(paths: Trails, *counters: str) -> bool:
+def _counter_grew(paths: PacketPaths, *counters: str) -> bool:
     """Returns whether one of these kernel counters grew repeatedly during the capture."""
     return any(paths.counters.get(name, 0) >= MIN_PACKETS for name in counters)
 
 
-def _faulty_side(group: AffectedPaths, paths: Trails) -> tuple[str, Trail]:
+def _faulty_side(group: AffectedPaths, paths: PacketPaths) -> tuple[str, Trail]:
     """Returns which end is probably at fault, as text and as the data of the finding.
 
     If the packets of other nodes pass on the same link, the senders are at fault."""
@@ -125,7 +125,7 @@ def _faulty_side(group: AffectedPaths, paths: Trails) -> tuple[str, Trail]:
     return "on this node" if len(names) > 1 else f"here or on {path.name}", path
 
 
-def _checksum_finding(group: AffectedPaths, paths: Trails) -> Finding:
+def _checksum_finding(group: AffectedPaths, paths: PacketPaths) -> Finding:
     where, path = _faulty_side(group, paths)
     return Finding(
         f"corosync's packets from {group.names} arrive with wrong checksums",
@@ -138,7 +138,7 @@ def _checksum_finding(group: AffectedPaths, paths: Trails) -> Finding:
     )
 
 
-def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: Trails) -> Finding:
+def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: PacketPaths) -> Finding:
     """Returns the finding for packets that arrive on the wrong interface.
 
     The reverse path filter drops them, but it is not the cause."""
@@ -159,7 +159,7 @@ def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: Trails
     )
 
 
-def _cause_and_remedy(path: Trail, paths: Trails, interface: str) -> tuple[str, str]:
+def _cause_and_remedy(path: Trail, paths: PacketPaths, interface: str) -> tuple[str, str]:
     """Returns why the packets are dropped, and what to do about it."""
     if path.dropped and _counter_grew(paths, "TcpExtIPReversePathFilter"):
         return (

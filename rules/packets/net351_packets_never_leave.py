@@ -41,7 +41,7 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import Trails
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -55,7 +55,7 @@ from ._shared import group_paths
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,
 )
-def packets_never_leave(paths: Trails) -> Findings:
+def packets_never_leave(paths: PacketPaths) -> Findings:
     # `left` is the number of packets that left this node through an interface.
     for group in group_paths(paths, lambda path: path.left == 0):
         route = group.first.route

@@ -39,7 +39,7 @@ Never.
 * the daemon, with a firewall on the other node that rejects its packets
 """
 
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
 from hadoctor.facts.node.traffic import CLOSED, LOOP, PROHIBITED
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -57,7 +57,7 @@ ICMP_NAMES = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time 
     causes=Condition.CUT_OFF,
     explains=("RUN073",),
 )
-def packets_refused(paths: Trails) -> Findings:
+def packets_refused(paths: PacketPaths) -> Findings:
     for group in group_paths(paths, _icmp_error):
         path = group.first
         kind, sender = _icmp_error(path)

@@ -46,7 +46,7 @@ While a node is being added or removed.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, MIN_PACKETS, Trails
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, MIN_PACKETS, PacketPaths
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -60,7 +60,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     when=When.NOW,
     explains=("RUN037", "RUN010"),
 )
-def foreign_senders(running: RunningMap, paths: Trails, ring: Ring | Unknown) -> Findings:
+def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
     flows = [flow for flow in paths.strangers if flow.target == running.group]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if

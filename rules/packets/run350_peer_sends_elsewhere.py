@@ -44,7 +44,7 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.packet_paths import Trails
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Finding, Severity, guided
@@ -65,7 +65,9 @@ COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --al
     causes=Condition.CUT_OFF,
     explains=("RUN073",),
 )
-def peer_sends_elsewhere(paths: Trails, running: RunningMap, conf: Corosync | Unknown) -> Findings:
+def peer_sends_elsewhere(
+    paths: PacketPaths, running: RunningMap, conf: Corosync | Unknown
+) -> Findings:
     for group in group_paths(
         paths, lambda path: path.astray and (path.astray.target, path.astray.port)
     ):

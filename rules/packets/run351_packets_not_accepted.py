@@ -44,7 +44,7 @@ Never.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -65,7 +65,7 @@ RECENT_SECONDS = 60.0
     explains=("RUN073", "RUN010"),
 )
 def packets_not_accepted(
-    paths: Trails, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
+    paths: PacketPaths, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
 ) -> Findings:
     logged = isinstance(log, Log) and any(
         symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT_SECONDS
@@ -83,7 +83,7 @@ def packets_not_accepted(
             data=path,
         )
     # RUN010 reports a reason that is in the log, and NET350 packets that the socket drops.
-    if logged or paths.at_socket:
+    if logged or paths.has_socket_drops:
         return
     for group in group_paths(
         paths,

@@ -39,7 +39,7 @@ quorum {
 * Proxmox VE Administration Guide: High Availability (requirements, fencing); votequorum(5)
 """
 
-from hadoctor.facts.node.files import QDEVICE, WHY_QDEVICE, Proxmox
+from hadoctor.facts.node.files import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -61,5 +61,5 @@ def two_node_on_proxmox(corosync: Corosync, proxmox: Proxmox) -> Findings:
             at=entry.span,
             why=WHY_QDEVICE,
             about=(option("quorum.two_node"),),
-            fix=guided(f"remove it, then add a third vote: {QDEVICE}"),
+            fix=guided(f"remove it, then add a third vote: {QDEVICE_SETUP}"),
         )

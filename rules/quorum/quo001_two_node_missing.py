@@ -39,7 +39,7 @@ quorum {
 * the daemon: quorum is 2 without the option, 1 with it
 """
 
-from hadoctor.facts.node.files import QDEVICE, WHY_QDEVICE, Proxmox
+from hadoctor.facts.node.files import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
@@ -72,7 +72,7 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 
 def _qdevice_fix() -> Fix:
-    return guided(f"{QDEVICE}; not two_node: 1, as {WHY_QDEVICE}")
+    return guided(f"{QDEVICE_SETUP}; not two_node: 1, as {WHY_QDEVICE}")
 
 
 def _two_node_fix(corosync: Corosync) -> Fix | None:

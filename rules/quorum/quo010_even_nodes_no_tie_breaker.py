@@ -35,7 +35,7 @@ quorum {
 * votequorum(5): auto_tie_breaker; corosync-qdevice(8)
 """
 
-from hadoctor.facts.node.files import QDEVICE, Proxmox
+from hadoctor.facts.node.files import QDEVICE_SETUP, Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -59,5 +59,7 @@ def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
             f"{votes.nodes} nodes without a quorum device or tie breaker",
             at=corosync.place("quorum"),
             why=f"after a split into {half} and {half}, neither side has quorum",
-            fix=guided(QDEVICE if proxmox.present else "add a quorum device or a tie breaker"),
+            fix=guided(
+                QDEVICE_SETUP if proxmox.present else "add a quorum device or a tie breaker"
+            ),
         )

@@ -39,7 +39,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.applications import InstalledAgents
 from hadoctor.finding import Finding, Reach, Severity, Unchecked
 from hadoctor.model.pacemaker import agent_history, agents
-from hadoctor.model.pacemaker.agent_history import RETIRED
+from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource
@@ -69,7 +69,7 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
             is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
         metadata = agent_metadata(resource)
         is_copy = metadata is not None and metadata.is_presumed_copy
-        is_standard = (metadata is not None and not is_copy) or agent.name in RETIRED
+        is_standard = (metadata is not None and not is_copy) or agent.name in RETIRED_AGENTS
         if (is_installed and not is_copy) or (is_standard and is_installed is None):
             continue
         seen.add(agent.name)

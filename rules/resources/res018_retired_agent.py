@@ -35,7 +35,7 @@ from collections.abc import Iterator
 
 from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import Edit, Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.agent_history import RETIRED, RetiredAgent
+from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS, RetiredAgent
 from hadoctor.model.pacemaker.cib_release import is_written_before
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -54,7 +54,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
     for name in dict.fromkeys(
         primitive.agent.name for primitive in pacemaker.primitives if primitive.agent
     ):
-        retired = RETIRED.get(name)
+        retired = RETIRED_AGENTS.get(name)
         if retired is None or name in reported:
             continue
         first, *others = [
@@ -94,9 +94,9 @@ def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
         successor = removed.replacement_for(name)
         if successor is None:
             continue
-        successor = successor or (RETIRED[name].instead if name in RETIRED else "")
+        successor = successor or (RETIRED_AGENTS[name].instead if name in RETIRED_AGENTS else "")
         first, *others = users = [primitive for agent, primitive in used if agent == name]
-        edits = (_switch_to_successor(user, RETIRED.get(name)) for user in users)
+        edits = (_switch_to_successor(user, RETIRED_AGENTS.get(name)) for user in users)
         finding = Finding(
             f"'{first.id}': {DISTRIBUTIONS[distribution].title} has dropped the agent {name}",
             first.agent_at,

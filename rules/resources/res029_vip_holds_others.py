@@ -70,7 +70,7 @@ property stonith-enabled=false
 
 from collections.abc import Iterator
 
-from hadoctor.facts.interfaces import Interfaces, Local
+from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -113,7 +113,7 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
         )
 
 
-def _secondaries_of(interfaces: Interfaces, primary: Local) -> Iterator[Local]:
+def _secondaries_of(interfaces: Interfaces, primary: HostAddress) -> Iterator[HostAddress]:
     """Yields the secondary addresses that the kernel removes together with `primary`."""
     for address in interfaces.addresses:
         if address.secondary and (address.interface, address.network) == (

@@ -17,12 +17,12 @@ from hadoctor.facts.node.cluster import (
     Instances,
     ResourceState,
     by_resource,
+    effective_exit_code,
+    explain_exit_code,
     lacks_agent,
-    meaning,
     merge_failures,
-    plain,
-    result,
-    said,
+    summarize_failure,
+    without_instance_number,
 )
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
@@ -90,15 +90,18 @@ class ResourceTrouble(NamedTuple):
         )
         cleanup = sh("crm_resource --cleanup --resource={}", self.instances.id)
         explanation = self._explanation
-        cause = explanation.says if explanation else meaning(failures[0]) if failures else ""
+        cause = (
+            explanation.says if explanation else explain_exit_code(failures[0]) if failures else ""
+        )
         explains_stop = not self.instances.nodes and (
             explanation or any(map(lacks_agent, failures))
         )
         return Finding(
-            message + (f": {said(failures[0])}" if failures else ""),
+            message + (f": {summarize_failure(failures[0])}" if failures else ""),
             at=crm_mon_evidence(f'id="{self.instances.id}"'),
             notes=tuple(
-                Note(crm_mon_evidence("failures"), said(failure)) for failure in failures[1:]
+                Note(crm_mon_evidence("failures"), summarize_failure(failure))
+                for failure in failures[1:]
             ),
             why=why or cause,
             severity=severity,
@@ -144,7 +147,11 @@ class ResourceTrouble(NamedTuple):
         if self.instances.is_fencing:
             test = sh("stonith_admin --query={} && echo works", self.instances.id)
             return f"correct the device or its settings, and test it: {test}"
-        if self.failures and result(self.failures[0]) == NO_PERMISSION and agent[0] == "ocf":
+        if (
+            self.failures
+            and effective_exit_code(self.failures[0]) == NO_PERMISSION
+            and agent[0] == "ocf"
+        ):
             path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
             return f"on {self.failures[0].node}, correct the mode and owner of {path} or its files"
         if self.failures and agent[0] == "systemd":
@@ -177,7 +184,7 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
             finding = finding.quoting(failure.node, quote_best_line(failure.logged))
             return finding._replace(notes=(note, *finding.notes))
     unexplained = {
-        (plain(failure.resource), failure.task.replace("probe", "monitor"))
+        (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))
         for failure in failures
         if not failure.reason
     }
@@ -213,7 +220,9 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     # Pacemaker also counts a resource as active on a node where its agent could not check it. Such nodes do
     # not show that it runs twice.
     known_nodes = cluster.sure - {
-        failure.node for failure in resource.failures if result(failure) in INCONCLUSIVE_CODES
+        failure.node
+        for failure in resource.failures
+        if effective_exit_code(failure) in INCONCLUSIVE_CODES
     }
     # A pasted status may end before its failed actions. It is then unknown whether the agent could check
     # the resource, so failed instances do not count.

@@ -81,7 +81,7 @@ def duplicate_vip(
 ) -> Findings:
     if cluster.at_work:
         return
-    own_name = cluster.name_of(running.own_id)
+    own_name = cluster.name_of(running.local_nodeid)
     by_id = {instances.id: instances for instances in by_resource(cluster)}
     for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)

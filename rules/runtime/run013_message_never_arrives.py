@@ -42,7 +42,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap, number, own_interfaces
+from hadoctor.facts.node.running import RunningMap, own_interfaces, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -80,7 +80,7 @@ def message_never_arrives(
     )
     netmtu = 0
     if not isinstance(running, Unknown) and running.transport != "knet":
-        netmtu = number(running.keys.get("totem.netmtu"))
+        netmtu = parse_unsigned(running.keys.get("totem.netmtu"))
     mtu = min((interface.mtu for interface in by_link.values() if interface.mtu), default=netmtu)
     fragments = f"netmtu is {netmtu} with an MTU of {mtu}, and the network loses the fragments"
     test = sh(

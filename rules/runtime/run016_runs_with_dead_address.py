@@ -41,7 +41,7 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
@@ -68,13 +68,15 @@ def runs_with_dead_address(
     identity: Identity | Unknown,
     names: Names | Unknown,
 ) -> Findings:
-    member = running.member(running.own_id)
+    member = running.member(running.local_nodeid)
     if member is None or len(running.nodes) < 2:
         return
     knet = running.keys.get("totem.transport", "knet") == "knet"
     configured: dict[int, Literal | Unknown | None] = {}
     if not isinstance(corosync, Unknown | None) and not isinstance(identity, Unknown):
-        host = Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
+        host = LocalNodeFinder(
+            interfaces, identity, Names(()) if isinstance(names, Unknown) else names
+        )
         node = host.node(corosync)
         if isinstance(node, NodelistNode):
             configured = {

@@ -35,7 +35,7 @@ If the resource is never probed on this node (`resource-discovery=never`).
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.applications import BrokenAgent, InstalledAgents
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -54,7 +54,9 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
     for broken in agents.broken:
         # Pacemaker 2.0 prints ocf::heartbeat:Dummy.
         users = dict.fromkeys(
-            plain(state.id) for state in states if state.agent.replace("::", ":") == broken.agent
+            without_instance_number(state.id)
+            for state in states
+            if state.agent.replace("::", ":") == broken.agent
         )
         reason, remedy = _cause_and_remedy(broken)
         yield Finding(

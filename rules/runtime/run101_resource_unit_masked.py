@@ -57,7 +57,7 @@ from hadoctor.thing import resources
 def resource_unit_masked(
     pacemaker: Pacemaker, files: UnitFiles, cluster: ClusterState, running: RunningMap
 ) -> Findings:
-    own_name = cluster.name_of(running.own_id)
+    own_name = cluster.name_of(running.local_nodeid)
     masked = {unit for unit, state in files.states.items() if state.startswith("masked")}
     if own_name is None or not masked:
         return

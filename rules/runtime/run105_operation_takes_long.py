@@ -31,7 +31,7 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
-from hadoctor.facts.node.cluster import ClusterState, FailedOn, plain
+from hadoctor.facts.node.cluster import ClusterState, FailedOn, without_instance_number
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
@@ -47,7 +47,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
     for operation in cluster.operations if cluster.at_work else ():
         # The operations of a lost node stay pending until it is fenced.
         if operation.seconds > LONG_SECONDS and operation.node in cluster.sure:
-            name = plain(operation.resource)
+            name = without_instance_number(operation.resource)
             step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
             yield Finding(

@@ -28,7 +28,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 * pve-cluster: dcdb_sync_corosync_conf() in dcdb.c
 """
 
-from hadoctor.facts.node.files import CONF, LOCAL, ClusterFiles
+from hadoctor.facts.node.files import CONF, LOCAL_CONF, ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
@@ -39,19 +39,19 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
     state = files.pmxcfs
     if state is None or not state.differs:
         return
-    local_version, restore = state.local_version, f"cp {CONF} {LOCAL}"
+    local_version, restore = state.local_version, f"cp {CONF} {LOCAL_CONF}"
     if local_version is None:
         yield Finding(
-            f"{CONF} exists, but its copy {LOCAL} is gone",
-            at=evidence(f"ls {LOCAL}"),
+            f"{CONF} exists, but its copy {LOCAL_CONF} is gone",
+            at=evidence(f"ls {LOCAL_CONF}"),
             why="corosync cannot start",
             severity=Severity.ERROR,
             fix=guided(restore),
         )
         return
     yield Finding(
-        f"{LOCAL} (version {local_version}) differs from {CONF} (version {state.version})",
-        at=evidence(f"diff {CONF} {LOCAL}"),
+        f"{LOCAL_CONF} (version {local_version}) differs from {CONF} (version {state.version})",
+        at=evidence(f"diff {CONF} {LOCAL_CONF}"),
         why="this node no longer gets changes from Proxmox VE"
         if local_version > state.version or not state.version
         else "Proxmox VE will overwrite the local file",

@@ -66,7 +66,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal
-from hadoctor.model.addresses import Network, common
+from hadoctor.model.addresses import Network, smallest_common_network
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link
 from hadoctor.rule import Findings, rule
@@ -124,7 +124,7 @@ def _infer_shared_network(first: Link, second: Link) -> Network | None:
     """Returns the smallest network around one link's addresses, if it is small and contains an address of
     the other link."""
     for link, other in ((first, second), (second, first)):
-        network, literals = common(_literals(link)), _literals(link)
+        network, literals = smallest_common_network(_literals(link)), _literals(link)
         if (
             network is None
             or network.length < USUAL_PREFIX[network.family]
@@ -138,5 +138,5 @@ def _infer_shared_network(first: Link, second: Link) -> Network | None:
 
 def _may_share_network(first: Link, second: Link) -> bool:
     """Returns whether the addresses of both links fit into one network of the usual size."""
-    network = common([*_literals(first), *_literals(second)])
+    network = smallest_common_network([*_literals(first), *_literals(second)])
     return network is not None and network.length >= USUAL_PREFIX[network.family]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import cluster_host, nameless
+from hadoctor.facts.node.firewall import cluster_host, unresolved_names
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Answer, Names, Route, Routes
 from hadoctor.facts.subject import Subject
@@ -54,14 +54,14 @@ def test_a_name_is_an_address() -> None:
     known = host(Names((Answer("bob-ring", ("10.0.0.2",)),)))
     assert known.names == {"bob-ring": parse("10.0.0.2")}
     assert list(known.returns.values()) == ["eth0"]
-    assert nameless(corosync(), known) == ()
+    assert unresolved_names(corosync(), known) == ()
     assert {str(p.other) for p in packets(corosync(), known)} == {"10.0.0.2"}
 
 
 def test_a_name_that_nobody_knows() -> None:
     for names in (Names(()), Names((Answer("bob-ring", why="no such name"),))):
         known = host(names, routes=Unknown("no ip"))
-        assert nameless(corosync(), known) == ("bob-ring",)
+        assert unresolved_names(corosync(), known) == ("bob-ring",)
         assert known.returns == {}
 
 
@@ -81,4 +81,4 @@ def test_the_server_of_the_quorum_device() -> None:
         found = cluster_host(conf, NO_INTERFACES, Identity("alice"), names, ROUTES)
         assert isinstance(found, Host)
         assert found.names.get("qnetd") == (parse(known) if known else None)
-        assert nameless(conf, found) == ()
+        assert unresolved_names(conf, found) == ()

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Interfaces, Local, read_interfaces
+from hadoctor.facts.interfaces import HostAddress, Interfaces, read_interfaces
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS, network
 from hadoctor.source import Source
@@ -125,7 +125,7 @@ def test_any_json(value: Any) -> None:
     found = given_(json.dumps(value))
     assert isinstance(found, Interfaces | Unknown)
     if isinstance(found, Interfaces):
-        assert all(isinstance(a, Local) for a in found.addresses)
+        assert all(isinstance(a, HostAddress) for a in found.addresses)
 
 
 @given(st.binary())

@@ -6,7 +6,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.facts.interfaces import Local
+from hadoctor.facts.interfaces import HostAddress
 from hadoctor.generate.ask import HostDefaults, ask_all
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
@@ -15,10 +15,10 @@ from hadoctor.model.address import Literal, parse
 from .test_read import told
 
 
-def local(text: str, length: int, interface: str) -> Local:
+def local(text: str, length: int, interface: str) -> HostAddress:
     literal = parse(text)
     assert isinstance(literal, Literal)
-    return Local(literal, length, interface, dynamic=False)
+    return HostAddress(literal, length, interface, dynamic=False)
 
 
 KNOWN = HostDefaults("n1", (local("10.0.0.1", 22, "eth0"), local("10.1.0.1", 24, "eth1")), "ufw")

@@ -3,7 +3,7 @@
 import pytest
 
 import hadoctor
-from hadoctor.facts.node.cluster import Failure, said
+from hadoctor.facts.node.cluster import Failure, summarize_failure
 from hadoctor.model.cib.text import render
 from hadoctor.model.crm.load import load
 from hadoctor.model.pacemaker import values
@@ -70,5 +70,6 @@ def test_the_newest_schema_came_with_2_1_8():
 )
 def test_a_failure_reads_the_same_in_pacemaker_2_and_3(status, result):
     assert (
-        said(Failure("web", "start", "n1", 5, result, "", status)) == "start on n1: not installed"
+        summarize_failure(Failure("web", "start", "n1", 5, result, "", status))
+        == "start on n1: not installed"
     )

@@ -9,11 +9,11 @@ from hadoctor.collect.inputs.snapshot import (
     ADDRESSES,
     CIB,
     CONF,
+    DEFAULTS_FILE,
     HOSTS,
     SBD,
-    SNAPSHOT_DEFAULTS,
     NodeSnapshot,
-    Text,
+    NodeText,
 )
 from hadoctor.collect.probe.world import World
 from hadoctor.repair.plan import Plan, plan_node
@@ -25,7 +25,7 @@ from tests.repair.hostile import check_plan
 
 ORIGINS = {
     CONF: "/etc/corosync/corosync.conf",
-    SNAPSHOT_DEFAULTS: "/etc/default/corosync",
+    DEFAULTS_FILE: "/etc/default/corosync",
     CIB: "cibadmin --query",
     HOSTS: "/etc/hosts",
     ADDRESSES: "ip -j addr",
@@ -46,13 +46,13 @@ def planned(
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
         CONF: conf.encode(),
-        SNAPSHOT_DEFAULTS: defaults,
+        DEFAULTS_FILE: defaults,
         CIB: cib,
         HOSTS: hosts,
         ADDRESSES: addresses.encode(),
         SBD: sbd,
     }
-    given = {name: Text(ORIGINS[name], data) for name, data in texts.items() if data}
+    given = {name: NodeText(ORIGINS[name], data) for name, data in texts.items() if data}
     node = NodeSnapshot("node", 0.0, given, {type(fact): fact for fact in facts})
     looked = alone(node)
     assert looked.report.broken == ()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.repair.health import (
@@ -39,7 +39,7 @@ def running(
     )
     cluster = ClusterState("n1", nodes=nodes, resources=(app,))
     return Health(
-        {"n1": MEMBER}, ResourceHealth(cluster, cib, pacemaker_of(Text("cib", cib), DEFAULTS))
+        {"n1": MEMBER}, ResourceHealth(cluster, cib, pacemaker_of(NodeText("cib", cib), DEFAULTS))
     )
 
 

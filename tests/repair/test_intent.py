@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.probe import changes
 from hadoctor.collect.probe.changes import cib, logged
 from hadoctor.collect.probe.machine import Machine
@@ -52,7 +52,7 @@ def stored(folder, *ages, live=None):
             (folder / name).unlink()
         else:
             os.utime(folder / name, (NOW - age, NOW - age))
-    node = NodeSnapshot("n1", NOW, {CIB: Text("cibadmin --query", live)}, {})
+    node = NodeSnapshot("n1", NOW, {CIB: NodeText("cibadmin --query", live)}, {})
     return node._replace(facts={Changes: changes.find_setting_origins(Machine(), node)})
 
 

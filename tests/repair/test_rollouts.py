@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.pacemaker import subject as cib_subject
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlot
 from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
 from hadoctor.facts.node.services import Process, Service, Services, Stack
@@ -230,7 +230,7 @@ def test_the_shorter_watchdog_timeout_is_raised() -> None:
     texts = {"n1": b"SBD_WATCHDOG_TIMEOUT='20'\n", "n2": b"", "n3": b"SBD_WATCHDOG_TIMEOUT=20\n"}
     files = {node: read_sbd_config(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
     cib = b"<cib><configuration><crm_config/></configuration></cib>"
-    pacemaker = cib_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
+    pacemaker = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
     _, file, restart = align_timeouts(SITE._replace(tied=True), pacemaker, files)
     assert (file.nodes, file.content.after, restart.node) == (("n2",), texts["n3"], "n2")
     assert file.path == SBD

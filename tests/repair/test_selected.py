@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
 from hadoctor.cli.repair_planner import RepairPlanner, Scope
-from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
 from hadoctor.facts.node.services import Services, Stack
 from tests.diagnosis.recorded import alone
 
@@ -14,7 +14,7 @@ from .test_stack import ALONE, services
 
 def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     """A single node would fence the others as soon as it starts."""
-    texts = {CONF: Text("/etc/corosync/corosync.conf", ALONE.encode())}
+    texts = {CONF: NodeText("/etc/corosync/corosync.conf", ALONE.encode())}
     node = NodeSnapshot("n1", 0.0, dict(texts), {Stack: Stack(), Services: services()})
     looker = Collector(Options(select=("RUN001",), no_config=True))
     looked = alone(node, looker.rules)

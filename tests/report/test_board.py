@@ -12,7 +12,7 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.cli.check import exit_code
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, dump, load, subjects
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText, dump, load, subjects
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
@@ -52,10 +52,10 @@ HEALTHY: dict[type, Any] = {
 N1 = BoardInfo("n1")
 
 
-def node(conf: Text | Unknown | None = None) -> NodeSnapshot:
-    found = Text("/etc/corosync/corosync.conf", b"totem {\n    version: 2\n}\n")
+def node(conf: NodeText | Unknown | None = None) -> NodeSnapshot:
+    found = NodeText("/etc/corosync/corosync.conf", b"totem {\n    version: 2\n}\n")
     return NodeSnapshot(
-        "n1", 0.0, {CONF: conf or found, CIB: Text("cibadmin --query", CIB_TEXT)}, HEALTHY
+        "n1", 0.0, {CONF: conf or found, CIB: NodeText("cibadmin --query", CIB_TEXT)}, HEALTHY
     )
 
 
@@ -209,7 +209,7 @@ def test_formats_without_words_for_it_say_it_on_standard_error(
 
 def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
-    inputs = subjects(node(Text("/etc/corosync/corosync.conf", text)), DEFAULTS)
+    inputs = subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULTS)
     said = lines(run(inputs, select_rules(("COR024",)), DEFAULTS), N1._replace(alone=True))
     assert any(line.startswith("  ✓ corosync   info COR024 ") for line in said)
     assert said[-2].endswith("--all (the nodes were not compared)")

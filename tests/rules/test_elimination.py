@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.membership import Absent
 from hadoctor.facts.node.network import Route
-from hadoctor.facts.node.packet_paths import Trail, Trails
+from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
@@ -51,7 +51,7 @@ GONE = st.builds(
 
 
 def reason(gone, trail=None, ping=None, keys=None):
-    trails = Trails((trail,), seconds=2.0) if trail else Trails()
+    trails = PacketPaths((trail,), seconds=2.0) if trail else PacketPaths()
     pings = Pings((ping,)) if ping else ABSENT
     return MissingNodeFacts(RunningMap(keys or {}), trails, pings, ABSENT, ABSENT, ABSENT).reason(
         [gone]
@@ -121,7 +121,7 @@ def of_three(*peers, members=(1,)):
     for n in (1, 2, 3):
         keys |= {f"nodelist.node.{n - 1}.nodeid": str(n), f"nodelist.node.{n - 1}.name": f"n{n}"}
     keys |= {f"runtime.members.{n}.status": "joined" for n in members}
-    trails = Trails(tuple(trail for _, trail in peers), seconds=2.0)
+    trails = PacketPaths(tuple(trail for _, trail in peers), seconds=2.0)
     missing = [gone for gone, trail in peers if trail.nodeid not in members]
     return MissingNodeFacts(RunningMap(keys), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason(
         missing
@@ -181,7 +181,7 @@ def test_multicast_through_a_router():
 def test_the_multicast_of_a_neighbour_says_nothing_about_the_router():
     gone, trail = peer(3)
     routed = trail._replace(route=trail.route._replace(gateway="10.0.0.254"))
-    trails = Trails((peer(2, arrived=5, multicast=True)[1], routed), seconds=2.0)
+    trails = PacketPaths((peer(2, arrived=5, multicast=True)[1], routed), seconds=2.0)
     found = MissingNodeFacts(RunningMap(MULTICAST), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason(
         [gone]
     )
@@ -199,7 +199,7 @@ def test_packets_that_arrive_point_to_the_keys_only_if_knet_rejects_them():
 def test_a_router_that_sends_to_corosync_is_not_taken_for_the_node():
     gone, trail = peer(2, silent=True)
     routed = trail._replace(route=trail.route._replace(gateway="10.0.0.254"))
-    trails = Trails((routed,), (Flow("10.0.0.254", 5405, "10.0.0.1", 5405, 4),), 2.0)
+    trails = PacketPaths((routed,), (Flow("10.0.0.254", 5405, "10.0.0.1", 5405, 4),), 2.0)
     found = MissingNodeFacts(RunningMap({}), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason([gone])
     assert found.guess.endswith("from n2 (NAT)")
     assert "has the address" not in found.why

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.inputs.pacemaker import subject as of_cib
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
@@ -212,7 +212,7 @@ PLAIN = """<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1"><configur
 
 
 def configured(constraints: str = "") -> Pacemaker:
-    found = of_cib(Source("cib.xml", (PLAIN % constraints).encode()), "cib", DEFAULTS)
+    found = pacemaker_subject(Source("cib.xml", (PLAIN % constraints).encode()), "cib", DEFAULTS)
     assert isinstance(found, Subject)
     pacemaker = found.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)

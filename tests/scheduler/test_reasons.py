@@ -178,12 +178,12 @@ def test_the_scheduler_is_not_even_loaded_while_all_resources_run():
     code = """import sys
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, subjects
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, subjects
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.target import DEFAULTS
 web = ResourceState("web", "", *eval(sys.argv[1]))
 state = ClusterState("alice", nodes=(NodeState("alice", True),), resources=(web,))
-node = NodeSnapshot("alice", 0, {CIB: Text("cib", sys.stdin.buffer.read())}, {ClusterState: state})
+node = NodeSnapshot("alice", 0, {CIB: NodeText("cib", sys.stdin.buffer.read())}, {ClusterState: state})
 run(subjects(node, DEFAULTS), select_rules(["RUN", "RES"]))
 print("hadoctor.scheduler" in sys.modules)"""
     cib = settled(written(NOWHERE))

@@ -25,7 +25,7 @@ from hadoctor.facts.logs.events import Event
 from hadoctor.facts.logs.records import wall_time
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.host import Memory
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS, network
 
@@ -129,7 +129,7 @@ def processes(node: CollectedNode) -> Iterator[ProcessInfo]:
         row = dict(zip(columns, line.split(None, len(columns) - 1), strict=False))
         words = (row.get("CMD") or row.get("COMMAND", "")).lstrip("|\\_ ").split()
         state = row.get("STAT", row.get("S", "S"))[0]
-        if words and state != "Z" and (pid := number(row.get("PID"))):
+        if words and state != "Z" and (pid := parse_unsigned(row.get("PID"))):
             local_start = wall_time(line) if "STARTED" in row else None
             name = words[0].rpartition("/")[2].rstrip(":")[:NAME_MAX]
             yield ProcessInfo(
@@ -188,7 +188,11 @@ def memory(node: CollectedNode) -> Memory | None:
     values = [
         field_value(text, name) for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree")
     ]
-    return Memory(*(number(value.split()[0]) * 1024 for value in values)) if all(values) else None
+    return (
+        Memory(*(parse_unsigned(value.split()[0]) * 1024 for value in values))
+        if all(values)
+        else None
+    )
 
 
 # Addresses and routes.
@@ -211,8 +215,15 @@ def ip_addr_to_json(text: str) -> str | None:
         words = line.split()
         next_word = dict(pairwise(words))
         if head := _INTERFACE_LINE.match(line):
-            named = {"ifindex": number(head[1]), "ifname": head[2], "flags": head[3].split(",")}
-            settings = {"mtu": number(next_word.get("mtu")), "master": next_word.get("master")}
+            named = {
+                "ifindex": parse_unsigned(head[1]),
+                "ifname": head[2],
+                "flags": head[3].split(","),
+            }
+            settings = {
+                "mtu": parse_unsigned(next_word.get("mtu")),
+                "master": next_word.get("master"),
+            }
             interfaces.append({**named, **settings, "addr_info": [], "altnames": []})
         elif not interfaces or len(words) < 2:
             continue
@@ -221,7 +232,7 @@ def ip_addr_to_json(text: str) -> str | None:
         elif words[0] == "altname":
             interfaces[-1]["altnames"].append(words[1])
         elif words[0] in ("inet", "inet6"):
-            length = number(next_word.get("peer", words[1]).partition("/")[2])
+            length = parse_unsigned(next_word.get("peer", words[1]).partition("/")[2])
             flags: dict[str, Any] = {
                 flag: True for flag in ("dynamic", "secondary", "dadfailed") if flag in words
             }
@@ -246,7 +257,13 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
         start, _, bits = entry.destination.partition("/")
         base, max_length = parse(start), BITS[address.family]
         # The kernel prefers the longest prefix, and then the lowest metric.
-        length = 0 if start == "default" else min(number(bits), max_length) if bits else max_length
+        length = (
+            0
+            if start == "default"
+            else min(parse_unsigned(bits), max_length)
+            if bits
+            else max_length
+        )
         if not isinstance(base, Literal) or network(base, length) == network(address, length):
             candidates.append(((length, -entry.metric), entry))
     if not candidates:
@@ -290,7 +307,7 @@ class RecordedUnits:
         # as unknown, instead of corosync as stopped.
         for unit in self._loaded.values() if "corosync.service" in self._loaded else ():
             path = unit.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
-            if pid := number(unit.get("MainPID")):
+            if pid := parse_unsigned(unit.get("MainPID")):
                 yield ProcessInfo(path.rpartition("/")[2][:NAME_MAX], pid, (path,))
 
     def main_pid(self, invocation: str) -> str | None:

@@ -23,7 +23,7 @@ from hadoctor.facts.node.cluster import (
     relevant_attributes,
 )
 from hadoctor.facts.node.membership import Absent, Membership
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.values import boolean, score
@@ -284,7 +284,7 @@ class CibStatus:
                 )
             )
         if resource.clone is not None:
-            wanted = number(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
+            wanted = parse_unsigned(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
             return instances + [stopped] * (min(wanted, INSTANCES_MAX) - len(instances))
         worst = max(instances, key=lambda instance: instance.failed, default=stopped)
         return [
@@ -311,7 +311,7 @@ class CibStatus:
             for name, value in self._attributes(node).items():
                 if name.startswith("last-failure-"):
                     key = name.removeprefix("last-failure-").partition("#")[0]
-                    last[key] = max(last.get(key, 0), number(value))
+                    last[key] = max(last.get(key, 0), parse_unsigned(value))
                 if name.startswith("fail-count-"):
                     counts[name.removeprefix("fail-count-").partition("#")[0]] += score(value) or 0
             for name, count in counts.items():
@@ -350,7 +350,7 @@ def _strip_instance_number(instance: str) -> str:
 def _is_set(value: str | None) -> bool:
     """Returns whether a node's flag, such as in_ccm or crmd, is true. Instead of `true` or `online`,
     Pacemaker 2.1.7 and later write the time since which the flag is true, or 0."""
-    return value == "online" or number(value) > 0 or bool(boolean(value or ""))
+    return value == "online" or parse_unsigned(value) > 0 or bool(boolean(value or ""))
 
 
 # The state of a resource on one node, from its operations in the status section of a CIB.
@@ -392,7 +392,7 @@ def replay_operations(resource: Element, node: str) -> ResourceHistory:
         if status == _PENDING:
             state = state._replace(pending=True, role=_ROLE_DURING.get(task, state.role))
         elif status != _CANCELLED and task != "notify":
-            code = number(operation.get("rc-code"))
+            code = parse_unsigned(operation.get("rc-code"))
             result = Failure(
                 resource.id,
                 task,
@@ -401,11 +401,11 @@ def replay_operations(resource: Element, node: str) -> ResourceHistory:
                 EXIT_CODE_NAMES.get(code, ""),
                 operation.get("exit-reason") or "",
                 _STATUSES.get(status, "Error"),
-                number(operation.get("interval")),
+                parse_unsigned(operation.get("interval")),
             )
             # A transition key is ACTION:TRANSITION:EXPECTED_CODE:UUID.
             expected = "".join((operation.get("transition-key") or "").split(":")[2:3])
-            state = _apply_result(state, result, number(expected))
+            state = _apply_result(state, result, parse_unsigned(expected))
     return state
 
 
@@ -414,7 +414,12 @@ def _operation_order(operation: Element) -> tuple[bool, int, int, bool]:
     keeps it when it fails."""
     call, changed = operation.get("call-id"), operation.get("last-rc-change")
     # A pending operation has the call ID -1, and comes last.
-    return call == "-1", number(call), number(changed), "_last_failure_" in operation.id
+    return (
+        call == "-1",
+        parse_unsigned(call),
+        parse_unsigned(changed),
+        "_last_failure_" in operation.id,
+    )
 
 
 def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> ResourceHistory:

@@ -121,7 +121,7 @@ def _read_part(source: Source, kind: str, targets: Targets, beside: str | None) 
     if may_have_placeholders(source.data, kind):
         from hadoctor.collect.inputs import templates
 
-        template = templates.subject(source, kind, targets, read)
+        template = templates.subject_of_template(source, kind, targets, read)
     subject = template or read(source)
     # In a template or an extracted text, the remarks must be moved to their places in the user's file.
     if isinstance(subject, Input) or (source.file is source and not template):
@@ -148,7 +148,7 @@ def _read_plain(source: Source, kind: str, targets: Targets, beside: str | None)
         return with_cib_names_beside(conf, conf_folder)
     from hadoctor.collect.inputs import pacemaker
 
-    subject = pacemaker.subject(source, kind, targets)
+    subject = pacemaker.pacemaker_subject(source, kind, targets)
     return subject if beside is None else _with_folder_facts(subject, beside)
 
 

@@ -21,7 +21,7 @@ from hadoctor.collect.inputs.folders import (
 )
 from hadoctor.collect.inputs.foreign import (
     COMPANIONS,
-    SOURCES,
+    PROGRAM_SUFFIXES,
     describe_binary,
     describe_structured,
 )
@@ -136,7 +136,11 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     This quick test saves searching all other inputs for such parts. A file with the name of a configuration
     is never taken for a paste, however damaged it is."""
     path, kind, _ = subject if isinstance(subject, Input) else subject.input
-    if notation_by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
+    if (
+        notation_by_name(os.path.basename(path))
+        or is_template(path)
+        or path.endswith(PROGRAM_SUFFIXES)
+    ):
         return None
     if isinstance(subject, Input):
         reread = kind == "unknown" and stdin is None and os.path.isfile(path)
@@ -331,7 +335,7 @@ def _is_notes(subject: Subject) -> bool:
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
     """Returns whether only some lines suggest that the whole file is crm text."""
-    if chosen.kind != folders.COUNTING_TEMPLATES:
+    if chosen.kind != folders.TEMPLATE_FILES:
         return chosen.kind == folders.CONFIGURATIONS
     plain = subject.source is not None and subject.source.file is subject.source
     return plain and not notation_by_name(os.path.splitext(os.path.basename(chosen.path))[0])

@@ -22,8 +22,8 @@ PLAYBOOKS = "playbooks"
 CONFIGURATIONS = "configurations"
 """Configurations with an unusual name, or in a notation that release 0.1 did not read."""
 DOCUMENTS = "documents"
-COUNTING_TEMPLATES = "templates"
-KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, COUNTING_TEMPLATES)
+TEMPLATE_FILES = "templates"
+KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, TEMPLATE_FILES)
 """The kinds of files that `--count` accepts."""
 COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
 """The kinds that count without `--count` in a folder in which release 0.1 found nothing. That release
@@ -81,7 +81,7 @@ _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
 _HEAD_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
 """How much of a file is searched, if not `_HEAD_SIZE`. A long guide may end with the cluster."""
 _IGNORED_SUFFIXES = {
-    *foreign.SOURCES,
+    *foreign.PROGRAM_SUFFIXES,
     *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
     *".pot .exp .feature .tex".split(),
     *".class .deb .gif .ico .jar .jpeg .jpg .o .pdf .png .pyc .rpm .so .woff2 .zip".split(),
@@ -121,7 +121,7 @@ _PLAIN_COPY = (
     r"|[.-]\d{6}[\w.:-]*)$"
 )
 """The names of backup copies, which no release of hadoctor has read."""
-COPY = re.compile(
+COPY_NAME = re.compile(
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
 )
@@ -227,7 +227,7 @@ def classify_file(file: str) -> ChosenFile | Unread | None:
 def skip_reason(file: str, root: str) -> str:
     """Returns why a file is probably not a configuration in use, by its path below `root`; may be empty."""
     name = os.path.basename(file)
-    if _LIKELY_NAME.search(name) and COPY.search(name) and not name.endswith(".crm"):
+    if _LIKELY_NAME.search(name) and COPY_NAME.search(name) and not name.endswith(".crm"):
         return _COPY_REASON
     path = os.path.relpath(file, root).lower()
     is_test = any(word in path for word in ("test", "fixture", "spec")) and re.search(
@@ -251,7 +251,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     if likely and re.search(_PLAIN_COPY, name):
         return Unread(file, _COPY_REASON)
     if likely and name.endswith(TEMPLATES):
-        return ChosenFile(file, COUNTING_TEMPLATES)
+        return ChosenFile(file, TEMPLATE_FILES)
     usual = likely or name.lower().endswith(_USUAL_SUFFIXES)
     if not named and not usual and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES:
         return None
@@ -281,7 +281,7 @@ def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
         return ChosenFile(file, notation=kind)
     if language.is_misnamed(kind, head):
         return Unread(file, "only named like a configuration; give it by name to check it")
-    return ChosenFile(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    return ChosenFile(file, TEMPLATE_FILES if _has_tags(file, kind, head) else "", kind)
 
 
 def _classify_by_content(
@@ -293,7 +293,7 @@ def _classify_by_content(
         return None
     kind = language.certain_kind(name, head[:_HEAD_SIZE]) if usual else ""
     if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
-        return ChosenFile(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+        return ChosenFile(file, TEMPLATE_FILES if _has_tags(file, kind, head) else "", kind)
     container = embedded.container(Source(name, head))
     if container != "document" and foreign.describe_structured(head[:_HEAD_SIZE].decode("latin-1")):
         return None
@@ -310,12 +310,12 @@ def _classify_by_content(
                 head.decode("latin-1")
             )
             return Unread(file, why) if is_output else None
-    if COPY.search(name):
+    if COPY_NAME.search(name):
         return Unread(file, _COPY_REASON)
     if kind == language.CIB and embedded.is_script(Source(name, head)):
         return Unread(file, "a script with XML in it; give it by name to check that")
     if name.endswith(TEMPLATES) or (container in ("", "script") and _has_tags(name, kind, head)):
-        return ChosenFile(file, COUNTING_TEMPLATES)
+        return ChosenFile(file, TEMPLATE_FILES)
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
         sure = _CONFIGURES.search(head) is not None

@@ -19,9 +19,9 @@ EMPTY = "the file is empty"
 _HEAD_SIZE = 65536
 COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")
 """Files that are read together with a configuration next to them."""
-SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
+PROGRAM_SUFFIXES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
 """The endings of source code in other programming languages."""
-_PAGES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
+_SCRIPT_AND_PAGE_SUFFIXES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
 """Files that may contain a configuration; crm shell commands are read from them."""
 _CIB = r"<(?:cib|configuration)[\s/>]"
 _CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname=|<crm_config[\s/>]"
@@ -185,7 +185,9 @@ def describe_embedded(base: str, text: str, *, commands: bool = False) -> str:
 
     `commands` says that the configuration consists of commands. The package `embedded` reads those from
     scripts, documents and playbooks, so only programs get a message then."""
-    embedded = base.lower().endswith(SOURCES if commands else (*SOURCES, *_PAGES))
+    embedded = base.lower().endswith(
+        PROGRAM_SUFFIXES if commands else (*PROGRAM_SUFFIXES, *_SCRIPT_AND_PAGE_SUFFIXES)
+    )
     if not embedded and (commands or not text.startswith("#!")):
         return ""
     if re.fullmatch(r"(?s)\w+\s*\{\s+[\w.]+\s*[:{].*\}", without_comments(text).strip()):

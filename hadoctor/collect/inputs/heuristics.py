@@ -13,7 +13,7 @@ from functools import cache
 
 from hadoctor.collect.inputs import embedded, folders
 from hadoctor.collect.inputs.embedded import is_script
-from hadoctor.collect.inputs.folders import COPY, ChosenFile, head_of, is_local_file
+from hadoctor.collect.inputs.folders import COPY_NAME, ChosenFile, head_of, is_local_file
 from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS_CONFIG, notation_by_name
 from hadoctor.defect import ForOlderRelease
@@ -37,7 +37,7 @@ _UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
 _IF_USED_TOGETHER = "if both files are in use together"
 _IF_USED_AS_IS = "if this text is complete and used as it is"
 
-_NO_COMMAND = r"(?m)^(?!(?:sudo )?(?:pcs|crm) )[^\s#]"
+_LINE_WITHOUT_COMMAND = r"(?m)^(?!(?:sudo )?(?:pcs|crm) )[^\s#]"
 _TEMPLATE = r"(?i)te?mpl|tpl"
 _NEXT_COMMAND = r"\b(?:pcs|crm)[ \t(]|```"
 _GAP = re.compile(r"(?m)^[ \t]*[\[(<]?(?:\.{3,}|\xe2\x80\xa6)[\])>]?[ \t\r]*$")
@@ -129,7 +129,7 @@ class FolderHeuristics:
         if chosen.kind or (variant and os.path.lexists(plain)):
             yield Assumption(_IF_USED_TOGETHER, spans_files)
         # The dot makes the name of a folder such as `backup` look like the ending of a copy.
-        elif copies := {folder for folder in parents if COPY.search(f".{folder}")}:
+        elif copies := {folder for folder in parents if COPY_NAME.search(f".{folder}")}:
             yield Assumption(_IF_USED_TOGETHER, _crosses_folders(copies))
 
 
@@ -151,14 +151,16 @@ def _assumptions_by_kind(
         "written for pcs 0.9, and so for Pacemaker 1",
         lambda code, finding: code != _OLD_PCS_RULE and _is_about_pacemaker_1(finding),
         refuted=True,
-        shown_by=_has_oldest_pcs,
+        shown_by=_has_pcs_0_9_syntax,
         of_release=True,
     )
     yield Assumption(
         "unless it is for another release", lambda _code, _finding: True, of_release=True
     )
     if is_document or (
-        chosen.kind == folders.SCRIPTS and not is_script(file) and re.search(_NO_COMMAND, file.text)
+        chosen.kind == folders.SCRIPTS
+        and not is_script(file)
+        and re.search(_LINE_WITHOUT_COMMAND, file.text)
     ):
         yield Assumption(
             _IF_USED_AS_IS, lambda code, finding: not _is_wrong_in_any_guide(code, finding)
@@ -177,7 +179,7 @@ def _is_about_pacemaker_1(finding: Finding) -> bool:
     return isinstance(finding.data, ForOlderRelease) and finding.data.program == "pacemaker"
 
 
-def _has_oldest_pcs(findings: Sequence[Reported]) -> bool:
+def _has_pcs_0_9_syntax(findings: Sequence[Reported]) -> bool:
     return any(
         reported.code == _OLD_PCS_RULE and _is_about_pacemaker_1(reported.finding)
         for reported in findings
@@ -304,8 +306,8 @@ _STAND_IN = (
     r"|(?i:your[\w.-]+|score|interval|value)"
 )
 """A value for the reader to replace: `VIP_ADDRESS`, `yes/no`, `10.0.x.x`, `your_ip`."""
-_REJECTED = r"\s*(?:Error|ERROR|usage): "
-_CALLED_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
+_ERROR_OUTPUT = r"\s*(?:Error|ERROR|usage): "
+_LABELLED_AS_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
 _CONTINUATION = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
 """The beginning of a line that can only continue a command."""
 _ENABLES_FENCING = (
@@ -320,7 +322,7 @@ def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Ite
     printed = subject.input.kind in (CIB, PCS_CONFIG) and not embedded.has_markup(file)
     plain = notation_by_name(name) or name.endswith(_PLAIN_SUFFIXES) or ".conf" in name
     if printed or (
-        plain and chosen.kind != folders.COUNTING_TEMPLATES and not embedded.container(file)
+        plain and chosen.kind != folders.TEMPLATE_FILES and not embedded.container(file)
     ):
         return
 
@@ -348,11 +350,11 @@ def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Ite
     )
     yield heuristic("the text has several versions of a resource", _creates_resource_twice)
     yield heuristic("the commands only operate the cluster", _is_operation)
-    if chosen.kind == folders.COUNTING_TEMPLATES:
+    if chosen.kind == folders.TEMPLATE_FILES:
         yield heuristic("a template is not compared with other files", spans_files)
     is_run = embedded.is_script(file) or chosen.kind in (
         folders.PLAYBOOKS,
-        folders.COUNTING_TEMPLATES,
+        folders.TEMPLATE_FILES,
     )
     if not is_run and not plain:
         yield heuristic("the text also shows how to turn fencing on", _shows_fencing_too)
@@ -468,7 +470,7 @@ def _is_among_crm(at: Span) -> bool:
 def _is_known_mistake(_code: str, finding: Finding) -> object:
     """Returns whether an error message follows the command, or the line before it calls it wrong."""
     at = finding.at
-    return re.match(_REJECTED, _next_line(at)) or re.match(_CALLED_WRONG, _line(at, -1))
+    return re.match(_ERROR_OUTPUT, _next_line(at)) or re.match(_LABELLED_AS_WRONG, _line(at, -1))
 
 
 def _is_wrapped(code: str, finding: Finding) -> object:

@@ -34,7 +34,7 @@ ReadResult = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
 instead."""
 
 
-def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
+def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
     """Returns the facts of a text in the notation `kind`, or an Input with the reason why it cannot be
     read."""
     reader = _READERS[kind]
@@ -225,7 +225,9 @@ def with_cib_names(conf: Subject, *others: Subject) -> Subject:
 def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
     path = os.path.join(folder, "cib.xml")
     data = read_bytes(path) if os.path.isfile(path) else None
-    cib = subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
+    cib = (
+        pacemaker_subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
+    )
     return with_cib_names(conf, cib) if isinstance(cib, Subject) else conf
 
 

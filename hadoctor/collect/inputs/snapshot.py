@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown, interfaces, serialize
 from hadoctor.facts.interfaces import Hosts, Interfaces
-from hadoctor.facts.kinds import AuthkeyFile, DefaultsFile, SbdFile, ServiceFiles, Taken
+from hadoctor.facts.kinds import AuthkeyFile, CollectionTime, DefaultsFile, SbdFile, ServiceFiles
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.serialize import LoadError, UnknownValueError
 from hadoctor.facts.subject import NODE, Input, Subject
@@ -32,13 +32,13 @@ if TYPE_CHECKING:
 CONF = "corosync.conf"
 HOSTS = "hosts"
 ADDRESSES = "ip-addr.json"
-SNAPSHOT_DEFAULTS = "default/corosync"
+DEFAULTS_FILE = "default/corosync"
 SBD = "sbd"
 SERVICES = "service.d/"
 CIB = "cib.xml"
 
 
-class Text(NamedTuple):
+class NodeText(NamedTuple):
     """A text from the node. `origin` is its path there, or the command that printed it."""
 
     origin: str
@@ -52,7 +52,7 @@ class NodeSnapshot(NamedTuple):
     name: str
     taken: float
     """The time in seconds since the epoch."""
-    texts: Mapping[str, Text | Unknown]
+    texts: Mapping[str, NodeText | Unknown]
     facts: Mapping[type, Any]
     """The results of the probes, by kind; Unknown says why a fact is missing."""
     written: bytes = b""
@@ -80,7 +80,7 @@ def _absent_files(node: NodeSnapshot) -> Iterator[type]:
     """Yields the kinds of files that this node certainly does not have."""
     if SBD not in node.texts:
         yield SbdFile
-    defaults = node.texts.get(SNAPSHOT_DEFAULTS)
+    defaults = node.texts.get(DEFAULTS_FILE)
     if isinstance(defaults, Unknown) and defaults.kind is Missing.NO_FILE:
         yield DefaultsFile
 
@@ -89,7 +89,11 @@ def _subjects(
     node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
 ) -> Iterator[Subject | Input]:
     # The node's own subject comes last, so that it also gets the facts of both configurations.
-    known: dict[type, Any] = {**node.facts, Taken: Taken(node.taken), NodeSnapshot: node}
+    known: dict[type, Any] = {
+        **node.facts,
+        CollectionTime: CollectionTime(node.taken),
+        NodeSnapshot: node,
+    }
     known.update(_companion_facts(node, targets, prefix))
     conf = _configuration(node, CONF, targets, prefix, readers)
     if isinstance(conf, Subject):
@@ -121,7 +125,7 @@ def _configuration(
     node: NodeSnapshot, name: str, targets: Targets, prefix: str, readers: Readers
 ) -> Subject | Input | None:
     text = node.texts.get(name)
-    if not isinstance(text, Text):
+    if not isinstance(text, NodeText):
         return None
     source = Source(prefix + text.origin, text.data)
     if name != CIB:
@@ -140,7 +144,7 @@ def _configuration(
     return subject._replace(input=subject.input._replace(path=source.name), source=source)
 
 
-def pacemaker_of(cib: Text, targets: Targets) -> Pacemaker | None:
+def pacemaker_of(cib: NodeText, targets: Targets) -> Pacemaker | None:
     """Returns the Pacemaker configuration in a CIB; None if it cannot be read."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
@@ -155,7 +159,7 @@ def _read_cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
     the file that a node was saved in; the engine adds that."""
     from hadoctor.collect.inputs import pacemaker
 
-    return pacemaker.subject(Source(origin, data), "cib", targets)
+    return pacemaker.pacemaker_subject(Source(origin, data), "cib", targets)
 
 
 def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any]:
@@ -166,7 +170,7 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
         text = node.texts.get(name, Unknown("not among the facts", Missing.NOT_GIVEN))
         return text if isinstance(text, Unknown) else Source(prefix + text.origin, text.data)
 
-    hosts, addresses, defaults = source(HOSTS), source(ADDRESSES), source(SNAPSHOT_DEFAULTS)
+    hosts, addresses, defaults = source(HOSTS), source(ADDRESSES), source(DEFAULTS_FILE)
     if SBD in node.texts:
         from hadoctor.model.pacemaker.fencing import read_sbd_config
 
@@ -183,7 +187,7 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
     files = [
         parse(Source(prefix + text.origin, text.data), targets.corosync)
         for name, text in sorted(node.texts.items())
-        if name.startswith(SERVICES) and isinstance(text, Text)
+        if name.startswith(SERVICES) and isinstance(text, NodeText)
     ]
     known[ServiceFiles] = ServiceFiles(tuple(files))
     key = node.facts.get(Authkey)
@@ -209,7 +213,7 @@ def dump(node: NodeSnapshot) -> str:
     from hadoctor.facts.logs.catalogue import vocabulary
 
     cib = node.texts.get(CIB)
-    masks = Masks([cib.data] if isinstance(cib, Text) else [], map(str.encode, vocabulary()))
+    masks = Masks([cib.data] if isinstance(cib, NodeText) else [], map(str.encode, vocabulary()))
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):
@@ -298,14 +302,14 @@ def _load_shared(kind: type, packed: bytes) -> Any:
     return serialize.load(kind, marshal.loads(packed))
 
 
-def _load_text(name: str, entry: Any) -> Text | Unknown:
+def _load_text(name: str, entry: Any) -> NodeText | Unknown:
     if (unknown := load_unknown(entry)) is not None:
         return unknown
     if not isinstance(entry, dict) or not all(
         isinstance(entry.get(key), str) for key in ("origin", "text")
     ):
         raise LoadError("has no origin and text", f"texts.{name}")
-    return Text(entry["origin"], entry["text"].encode("utf-8", "replace"))
+    return NodeText(entry["origin"], entry["text"].encode("utf-8", "replace"))
 
 
 def _require_object(value: Any, at: str) -> dict[str, Any]:

@@ -193,7 +193,7 @@ class _LogReader:
                 elif _LOG_NAME.fullmatch(base) and "/etc/" not in f"/{entry.name}":
                     self._file(name, entry.content, entry.modified, file_budget, by_content=False)
                 elif base == "corosync.conf" or _TIME_ZONE_FILE.fullmatch(base):
-                    self._beside(
+                    self._read_metadata(
                         name, b"".join(entry.content) if entry.size < _MAX_METADATA_SIZE else b""
                     )
                 # Near the top of the input, a log may have any name, so the content decides.
@@ -229,9 +229,9 @@ class _LogReader:
         if head.startswith((b"\xff\xfe", b"\xfe\xff")):
             content = (text.encode() for text in iterdecode(content, "utf-16", "replace"))
         if b'"hadoctor-facts' in head[:200]:
-            self._saved(name, content)
+            self._read_saved_facts(name, content)
         elif basename(name) == "corosync.conf":
-            self._beside(name, head)
+            self._read_metadata(name, head)
             # It is listed as an empty log, so that `_explain_missing_log` sees its first bytes.
             self.places.append((self._input, "", head[:2048]))
             self.scanner.add(name, ())
@@ -251,7 +251,7 @@ class _LogReader:
             self._progress(len(chunk))
             yield chunk
 
-    def _beside(self, name: str, data: bytes) -> None:
+    def _read_metadata(self, name: str, data: bytes) -> None:
         """Reads the node names from a corosync.conf, or the time zone from another file next to the
         logs."""
         if basename(name) == "corosync.conf":
@@ -259,7 +259,7 @@ class _LogReader:
         elif (zone := stated_zone(data.decode("utf-8", "replace"), "")) is not None:
             self.zones[_node_folder(name, is_input=False)] = zone
 
-    def _saved(self, name: str, content: Iterable[bytes]) -> None:
+    def _read_saved_facts(self, name: str, content: Iterable[bytes]) -> None:
         """Reads the log lines in a file of saved facts."""
         from hadoctor.collect.inputs import snapshot
         from hadoctor.collect.inputs.language import SIZE_MAX

@@ -23,7 +23,15 @@ from hadoctor.facts.logs.records import (
     parse_stamp,
     wall_time,
 )
-from hadoctor.facts.logs.scan import FIRST, FOUND, JOURNAL, LAST, SILENCE_SECONDS, SKIPPED, Scan
+from hadoctor.facts.logs.scan import (
+    CLUE_MARK,
+    JOURNAL,
+    SILENCE_SECONDS,
+    SKIPPED,
+    STRETCH_END,
+    STRETCH_START,
+    Scan,
+)
 
 MAX_HOSTS = 128
 _DAEMONS = (
@@ -191,12 +199,12 @@ def _build_node_log(
         records_by_kind = [
             (line.what, line.record._replace(time=utc_time(line, node_zones))) for line in lines
         ]
-        records = (record for kind, record in records_by_kind if kind == FOUND)
+        records = (record for kind, record in records_by_kind if kind == CLUE_MARK)
         if origin == JOURNAL:
             # The journal is not a text file in which the user could look up a line number.
             records = (record._replace(number=0) for record in records)
         node_events += read_events(origin, records, zone or 0, history=True)
-        marks = [(kind, record.time) for kind, record in records_by_kind if kind != FOUND]
+        marks = [(kind, record.time) for kind, record in records_by_kind if kind != CLUE_MARK]
         covered += _covered_ranges(origin, marks)
         skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
@@ -211,12 +219,13 @@ def _covered_ranges(origin: str, marks: Iterable[tuple[str, float]]) -> list[Cov
     ranges: list[CoveredPeriod] = []
     for kind, time in marks:
         if ranges and (
-            kind == LAST or (kind == FIRST and abs(time - ranges[-1].last) <= SILENCE_SECONDS)
+            kind == STRETCH_END
+            or (kind == STRETCH_START and abs(time - ranges[-1].last) <= SILENCE_SECONDS)
         ):
             ranges[-1] = CoveredPeriod(
                 origin, min(ranges[-1].first, time), max(ranges[-1].last, time)
             )
-        elif kind == FIRST:
+        elif kind == STRETCH_START:
             ranges.append(CoveredPeriod(origin, time, time))
     return ranges
 
@@ -272,7 +281,7 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     with_zone = [line for line in lines if line.stamp.zone is not None]
     if len(with_zone) == len(lines) and known:
         return known
-    messages = [line for line in with_zone if line.what == FOUND]
+    messages = [line for line in with_zone if line.what == CLUE_MARK]
     counts = Counter(map(_message_key, messages))
     times = {
         _message_key(message): message.record.time - (message.stamp.zone or 0)
@@ -282,7 +291,7 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     for line in lines if messages else ():
         if (
             line.stamp.zone is None
-            and line.what == FOUND
+            and line.what == CLUE_MARK
             and counts[key := _message_key(line)] == 1
         ):
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR

@@ -21,10 +21,10 @@ from hadoctor.facts.node.cluster import (
     Failure,
     NodeState,
     ResourceState,
-    plain,
     relevant_attributes,
+    without_instance_number,
 )
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.pacemaker.values import score
 
 _CAPTURED_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
@@ -75,7 +75,9 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         failures=tuple(dict.fromkeys(failures)),
         fail_counts=tuple(count for count in counts if count.failures),
         bans=tuple(bans),
-        pending=tuple(plain(instance.id) for instance in instances if instance.changing),
+        pending=tuple(
+            without_instance_number(instance.id) for instance in instances if instance.changing
+        ),
         unfit=tuple(resources.unfit),
         attributes=relevant_attributes(attributes),
         lacks_fence_device=bool(re.search(NO_FENCING, status_text)),
@@ -139,7 +141,7 @@ def parse_failure(entry: str) -> Failure | None:
     when = re.search(_TIME, remainder)
     meaning, status = fields.get("meaning", ""), fields.get("status", "")
     if "ms" in fields:
-        code, interval = number(fields["code"]), int(fields["ms"])
+        code, interval = parse_unsigned(fields["code"]), int(fields["ms"])
         status = _first_group(remainder, r"status='?([A-Za-z ]+)")
         reason = _first_group(remainder, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
         reason = reason.removesuffix(",").removesuffix("'")
@@ -295,7 +297,9 @@ class ResourceListParser:
         members: dict[str, dict[str, ResourceState]] = {}
         for instance in self._found:
             if len(instance.parents) > 1:
-                members.setdefault(plain(instance.parents[-1]), {})[plain(instance.id)] = instance
+                members.setdefault(without_instance_number(instance.parents[-1]), {})[
+                    without_instance_number(instance.id)
+                ] = instance
         for instance in self._found:
             inside = [*members.get(instance.id, {}).values()][:_MAX_MEMBERS]
             yield from (
@@ -310,7 +314,7 @@ class ResourceListParser:
         words = match["kind"]
         kind = "group" if "Group" in words else "clone" if words.endswith("Set") else "bundle"
         # A group with an instance number, such as `g:0`, is inside the clone that is open.
-        cloned = kind == "group" and plain(match["id"]) != match["id"]
+        cloned = kind == "group" and without_instance_number(match["id"]) != match["id"]
         self._open = self._open[: _MAX_DEPTH - 1] if cloned else []
         flags = _flags(match.string[match.end() :])
         self._open.append(_Container(match["id"], kind, match["child"] or "", flags, indent))
@@ -387,7 +391,7 @@ def _is_member(container: _Container, name: str, indent: int) -> bool:
     """Returns whether a resource belongs to a container. If the indentation is lost, only the names show
     it."""
     replica = container.kind == "bundle" and name.startswith(f"{container.id}-")
-    return indent > container.indent or plain(name) == container.child or replica
+    return indent > container.indent or without_instance_number(name) == container.child or replica
 
 
 def _flags(text: str) -> frozenset[str]:

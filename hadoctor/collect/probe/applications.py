@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import CIB_PATH, parse_ini, read_cib
 from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
 from hadoctor.collect.probe.query import error_line, run_checked
@@ -36,7 +36,7 @@ from hadoctor.facts.node.applications import (
     ServiceConfig,
     ServiceConfigs,
 )
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, read_binds
 from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -202,7 +202,7 @@ _NO_FILE = "No such file or directory"
 def hana_databases(world: World) -> HanaDatabases | Unknown:
     world = optional(world)
     text = read_cib(world)
-    if not isinstance(text, Text):
+    if not isinstance(text, NodeText):
         return text
     if b"SAPHana" not in text.data:
         return HanaDatabases()
@@ -429,7 +429,7 @@ def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, 
     return [
         node
         for instance in cluster.resources
-        if plain(instance.id) == resource.id and instance.role.lower() in roles
+        if without_instance_number(instance.id) == resource.id and instance.role.lower() in roles
         for node in instance.nodes
     ]
 

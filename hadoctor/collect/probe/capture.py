@@ -237,7 +237,7 @@ class _PacketCounts:
         self.peers, self.ports = peers, ports
         self._refusals: dict[Refusal, list[int]] = {}
         """For each error, how many packets had come from its sender until then."""
-        self._heard: Counter[tuple[str, int]] = Counter()
+        self._packets_by_source: Counter[tuple[str, int]] = Counter()
         """The number of packets so far, by source address and destination port."""
         self._packets: Counter[Flow] = Counter()
 
@@ -255,7 +255,7 @@ class _PacketCounts:
                 self._packets[
                     Flow(*endpoints, 0, outgoing, interface, sender, protocol == SCTP)
                 ] += 1
-                self._heard[endpoints[0], ports[1]] += 1
+                self._packets_by_source[endpoints[0], ports[1]] += 1
             return
         # An ICMP error begins with its type and code, and quotes the refused packet after 8 bytes.
         kind = _ICMP_ERRORS.get((protocol, payload[0]), {}).get(payload[1])
@@ -263,7 +263,9 @@ class _PacketCounts:
         port = int.from_bytes(payload[2:4], "big")
         if kind and not outgoing and protocol in (UDP, SCTP) and port in self.ports:
             refusal = Refusal(kind, _format_address(source), _format_address(target), port)
-            self._refusals.setdefault(refusal, []).append(self._heard[refusal.sender, port])
+            self._refusals.setdefault(refusal, []).append(
+                self._packets_by_source[refusal.sender, port]
+            )
 
     def refusals(self) -> tuple[Refusal, ...]:
         """Returns the ICMP errors, each with whether packets came from its sender both before and after it.
@@ -272,7 +274,8 @@ class _PacketCounts:
         return tuple(
             refusal._replace(
                 meanwhile=any(
-                    0 < count < self._heard[refusal.sender, refusal.port] for count in counts
+                    0 < count < self._packets_by_source[refusal.sender, refusal.port]
+                    for count in counts
                 )
             )
             for refusal, counts in sorted(self._refusals.items())

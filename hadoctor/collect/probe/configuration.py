@@ -11,11 +11,11 @@ from hadoctor.collect.inputs.snapshot import (
     ADDRESSES,
     CIB,
     CONF,
+    DEFAULTS_FILE,
     HOSTS,
     SBD,
     SERVICES,
-    SNAPSHOT_DEFAULTS,
-    Text,
+    NodeText,
 )
 from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
 from hadoctor.collect.probe.pacemaker import live_cib
@@ -35,17 +35,17 @@ CIB_PATH = "/var/lib/pacemaker/cib/cib.xml"
 class Texts(NamedTuple):
     """The configuration texts of a node, by the names in hadoctor.collect.inputs.snapshot."""
 
-    by_name: dict[str, Text | Unknown]
+    by_name: dict[str, NodeText | Unknown]
 
 
 def read_texts(world: World) -> Texts:
     """Reads all configuration texts. A text that cannot be read is Unknown, without affecting the
     others."""
     world = optional(world)
-    by_name: dict[str, Text | Unknown] = {
+    by_name: dict[str, NodeText | Unknown] = {
         CONF: _read_text(world, CONF_PATH),
         HOSTS: _read_text(world, "/etc/hosts"),
-        SNAPSHOT_DEFAULTS: _read_text(
+        DEFAULTS_FILE: _read_text(
             world, _first_existing(world, DEFAULTS_PATHS) or DEFAULTS_PATHS[0]
         ),
         ADDRESSES: _read_addresses(world),
@@ -66,23 +66,23 @@ def _first_existing(world: World, paths: tuple[str, ...]) -> str | None:
     return next(iter(existing or [path for path in paths if is_unanswered(stats[path])]), None)
 
 
-def _read_text(world: World, path: str) -> Text | Unknown:
+def _read_text(world: World, path: str) -> NodeText | Unknown:
     data = world.read(path)
-    return data if isinstance(data, Unknown) else Text(path, data)
+    return data if isinstance(data, Unknown) else NodeText(path, data)
 
 
-def _read_addresses(world: World) -> Text | Unknown:
+def _read_addresses(world: World) -> NodeText | Unknown:
     result = run_checked(world, "ip", "-j", "addr")
-    return result if isinstance(result, Unknown) else Text("ip -j addr", result.out.encode())
+    return result if isinstance(result, Unknown) else NodeText("ip -j addr", result.out.encode())
 
 
-def read_cib(world: World) -> Text | Unknown:
+def read_cib(world: World) -> NodeText | Unknown:
     """Returns the live CIB, or the copy on disk if Pacemaker is not running."""
     live = live_cib(world)
     if not isinstance(live, Unknown):
-        return Text("cibadmin --query", live)
+        return NodeText("cibadmin --query", live)
     stored = _read_text(world, CIB_PATH)
-    return stored if isinstance(stored, Text) else live
+    return stored if isinstance(stored, NodeText) else live
 
 
 TEXTS_PROBES = (Probe(Texts, "configurations", read_texts),)

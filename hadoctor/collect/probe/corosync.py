@@ -17,7 +17,7 @@ from hadoctor.collect.probe.query import (
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, RingAddresses
-from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter, number
+from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter, parse_unsigned
 
 IGNORED_PREFIXES = (
     "internal_configuration.",
@@ -90,12 +90,12 @@ def read_quorum(text: str) -> QuorumState | None:
     return QuorumState(
         values["Quorate"] == "Yes",
         values.get("Quorum provider", ""),
-        number(values.get("Node ID")),
+        parse_unsigned(values.get("Node ID")),
         values.get("Ring ID", ""),
-        number(values.get("Expected votes")),
-        number(values.get("Highest expected")),
-        number(values.get("Total votes")),
-        number(needed),
+        parse_unsigned(values.get("Expected votes")),
+        parse_unsigned(values.get("Highest expected")),
+        parse_unsigned(values.get("Total votes")),
+        parse_unsigned(needed),
         "blocked" in remark,
         tuple(values.get("Flags", "").split()),
         read_voters(text),
@@ -104,7 +104,9 @@ def read_quorum(text: str) -> QuorumState | None:
 
 def read_voters(text: str) -> tuple[Voter, ...]:
     rows = map(_VOTER.fullmatch, text.partition(_MEMBERS_HEADING)[2].splitlines())
-    return tuple(Voter(number(row[1]), number(row[2]), row[3] or "") for row in rows if row)
+    return tuple(
+        Voter(parse_unsigned(row[1]), parse_unsigned(row[2]), row[3] or "") for row in rows if row
+    )
 
 
 def _colon_fields(text: str) -> dict[str, str]:
@@ -176,7 +178,9 @@ def read_links(text: str) -> KnetLinks | None:
     for key, value in _cmap_entries(text):
         match = _KNET.fullmatch(key)
         if match:
-            counters.setdefault((int(match[1]), int(match[2])), {})[match[3]] = number(value)
+            counters.setdefault((int(match[1]), int(match[2])), {})[match[3]] = parse_unsigned(
+                value
+            )
     if not counters:
         return None
     states = [
@@ -230,7 +234,7 @@ def query_statistics(world: World) -> str | Unknown:
 
 def read_ring(text: str) -> Ring:
     values = {
-        key.rpartition(".")[2]: number(value)
+        key.rpartition(".")[2]: parse_unsigned(value)
         for key, value in _cmap_entries(text)
         if ".srp." in key
     }
@@ -266,7 +270,7 @@ def read_addresses(text: str) -> RingAddresses:
         elif entries and name.strip() == "status":
             problems = _PROBLEMS.search(value)
             entries[-1] = entries[-1]._replace(
-                faulty="FAULTY" in value, problems=number(problems[1]) if problems else 0
+                faulty="FAULTY" in value, problems=parse_unsigned(problems[1]) if problems else 0
             )
     return RingAddresses(tuple(entries))
 

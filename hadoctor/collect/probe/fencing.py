@@ -33,7 +33,7 @@ from hadoctor.facts.node.fencing import (
     Watchdog,
     Watchdogs,
 )
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
@@ -200,10 +200,10 @@ def read_sbd_dump(device: str, output: str) -> SbdDisk:
     return SbdDisk(
         device,
         uuid=fields.get("uuid", ""),
-        watchdog=number(fields.get("watchdog")),
-        allocate=number(fields.get("allocate")),
-        loop=number(fields.get("loop")),
-        msgwait=number(fields.get("msgwait")),
+        watchdog=parse_unsigned(fields.get("watchdog")),
+        allocate=parse_unsigned(fields.get("allocate")),
+        loop=parse_unsigned(fields.get("loop")),
+        msgwait=parse_unsigned(fields.get("msgwait")),
     )
 
 
@@ -238,8 +238,8 @@ def _read_watchdog(world: World, name: str) -> Watchdog:
         name,
         attribute("identity"),
         None if not state else state == "active",
-        number(attribute("timeout")),
-        number(attribute("max_timeout")),
+        parse_unsigned(attribute("timeout")),
+        parse_unsigned(attribute("max_timeout")),
     )
 
 

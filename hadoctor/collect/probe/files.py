@@ -14,7 +14,7 @@ from hadoctor.collect.probe.world import FileStat, Mounts, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import (
     AUTHKEY,
-    LOCAL,
+    LOCAL_CONF,
     REMOTE_KEY,
     Authkey,
     ClusterFiles,
@@ -215,14 +215,14 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return None
     # LOCAL is /etc/corosync/corosync.conf, which pmxcfs copies from PROXMOX_CONF in /etc/pve.
-    shared, local = world.read(PROXMOX_CONF), world.read(LOCAL)
+    shared, local = world.read(PROXMOX_CONF), world.read(LOCAL_CONF)
     if isinstance(shared, Unknown):
         # /proc may hide the process from users other than root. For them, pmxcfs only counts as down if
         # /etc/pve is not mounted either, which the missing `.version` shows.
         visible = world.root or is_absent(world, "/etc/pve/.version")
         return Pmxcfs(down=visible and world.processes(("pmxcfs",)) == ())
     if isinstance(local, Unknown):
-        return Pmxcfs(differs=is_absent(world, LOCAL), version=config_version(shared))
+        return Pmxcfs(differs=is_absent(world, LOCAL_CONF), version=config_version(shared))
     return Pmxcfs(False, shared != local, config_version(shared), config_version(local))
 
 

@@ -209,7 +209,7 @@ class WatchedWorld:
         """Whether the probe may send packets."""
         self._world = world
         self._shared = shared or SharedAnswers()
-        self._asked: Counter[str] = Counter()
+        self._query_counts: Counter[str] = Counter()
         """How often this probe has made each query."""
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
@@ -238,8 +238,8 @@ class WatchedWorld:
         second answer."""
         ask = partial(getattr(self._world, name), *arguments, **options)
         key = repr((name, arguments, options))
-        self._asked[key] += 1
-        return self.note(self._shared.get(f"{self._asked[key]} {key}", ask))
+        self._query_counts[key] += 1
+        return self.note(self._shared.get(f"{self._query_counts[key]} {key}", ask))
 
     def __getattr__(self, name: str) -> Any:
         if name in ("read", "tail", "stat", "names", "space", "processes", "measure"):

@@ -10,7 +10,7 @@ from hadoctor.collect.probe.gather import Probe, expecting, optional
 from hadoctor.collect.probe.world import KEPT_VARIABLES, ProcessInfo, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHERS, Process, Stack
+from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHER_CLUSTER_PROGRAMS, Process, Stack
 
 # The identity of this host, and its installed releases.
 
@@ -183,7 +183,15 @@ IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
 (CONFIG_VARIABLE,) = KEPT_VARIABLES
 PROCESS_NAMES = frozenset(
     # The kernel truncates `corosync-qdevice` to 15 characters.
-    (*DAEMONS, *OTHERS, "corosync", "pacemakerd", "sbd", "corosync-qdevic", "corosync-qnetd")
+    (
+        *DAEMONS,
+        *OTHER_CLUSTER_PROGRAMS,
+        "corosync",
+        "pacemakerd",
+        "sbd",
+        "corosync-qdevic",
+        "corosync-qnetd",
+    )
 )
 TOOL_ARGUMENTS = {
     "corosync": "-t -v -h",

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, cast
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, pacemaker_of
 from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX, host_names_and_addresses
 from hadoctor.collect.probe.configuration import decode_lines
 from hadoctor.collect.probe.file_history import is_public, redact_line
@@ -81,7 +81,7 @@ def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
 def _inventory(world: World, node: NodeSnapshot) -> Inventory:
 
     cib = node.texts.get(CIB)
-    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, Text) else None
+    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, NodeText) else None
     parts: dict[str, Callable[[World], Any]] = {
         "packages": _packages,
         "network": _network_sysctls,

@@ -24,7 +24,7 @@ from hadoctor.facts.node.cluster import (
     DiscardedCib,
     DiscardedCibs,
     Failure,
-    plain,
+    without_instance_number,
 )
 from hadoctor.facts.node.log import Log, LogStorage
 from hadoctor.facts.node.services import CONF
@@ -197,11 +197,13 @@ def _add_failure_logs(world: World, state: ClusterState) -> ClusterState:
     for kind in Missing:
         world = expecting(world, kind)
     cmap = running_map(world)
-    own_id = str(cmap.own_id) if not isinstance(cmap, Unknown) else ""
+    own_id = str(cmap.local_nodeid) if not isinstance(cmap, Unknown) else ""
     name = next((node.name for node in state.nodes if node.id == own_id), None)
     failures = [failure for failure in (*state.failures, *state.unfit) if failure.node == name]
-    agents = {plain(resource.id): resource.agent for resource in state.resources}
-    agent_by_failure = {failure: agents.get(plain(failure.resource), "") for failure in failures}
+    agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
+    agent_by_failure = {
+        failure: agents.get(without_instance_number(failure.resource), "") for failure in failures
+    }
     units = [
         failure
         for failure in failures
@@ -220,7 +222,7 @@ def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Fail
     """Returns a copy of each failure with the lines that its agent logged, by the original failure."""
     from hadoctor.facts.logs.events import agent_failure_lines, agent_timeout_lines
 
-    names = {plain(failure.resource).lower() for failure in failures}
+    names = {without_instance_number(failure.resource).lower() for failure in failures}
     # Selects the lines that name one of the resources, as in `IPaddr2(vip)` or `vip_start_0`, with 0 lines
     # of context.
     resource_clues = {
@@ -231,7 +233,10 @@ def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Fail
         return {}
     completed = {}
     for failure in failures:
-        name, task = plain(failure.resource), failure.task.replace("probe", "monitor")
+        name, task = (
+            without_instance_number(failure.resource),
+            failure.task.replace("probe", "monitor"),
+        )
         if (local_time := wall_time(failure.when)) is not None:
             since = local_time - log.zone
         else:

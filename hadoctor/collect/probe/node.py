@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.probe import configuration, identity
 from hadoctor.collect.probe.configuration import Texts
 from hadoctor.collect.probe.gather import (
@@ -28,7 +28,7 @@ from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import QuorumState, RunningMap, number
+from hadoctor.facts.node.running import QuorumState, RunningMap, parse_unsigned
 from hadoctor.facts.node.services import Services, Stack
 
 HEAD_START = 0.2
@@ -82,15 +82,15 @@ def ask(
         facts[ClusterState] = mask_logged_passwords(later, by_name.get(CIB))
     node = NodeSnapshot(_host_name(world), world.now(), by_name, facts)
     cib, trouble = by_name.get(CIB), troubled(facts)
-    if trouble or (isinstance(cib, Text) and has_hidden_setting(cib.data)):
+    if trouble or (isinstance(cib, NodeText) and has_hidden_setting(cib.data)):
         node = _with_changes(world, node, trouble=trouble)
     return ProbedNode(node, dict(gathered.seconds))
 
 
-def mask_logged_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
+def mask_logged_passwords(state: ClusterState, cib: NodeText | Unknown | None) -> ClusterState:
     """Masks passwords in the log lines of failed actions. An agent may log the command that failed, with a
     password from the CIB in it."""
-    if not isinstance(cib, Text) or not any(
+    if not isinstance(cib, NodeText) or not any(
         failure.logged for failure in (*state.failures, *state.unfit)
     ):
         return state
@@ -205,7 +205,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     running, links, ring = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Ring)
     running = running if isinstance(running, RunningMap) else RunningMap({})
     listed = {node.nodeid for node in running.nodes if node.nodeid}
-    token = number(running.keys.get("runtime.config.totem.token"))
+    token = parse_unsigned(running.keys.get("runtime.config.totem.token"))
     # `rings` has corosync 2's fault flags. A token is late after half of its timeout, if that is known.
     return (
         (bool(listed) and listed != running.joined)

@@ -29,7 +29,7 @@ from hadoctor.facts.node.cluster import (
     by_resource,
     relevant_attributes,
 )
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.pacemaker.options import spellings
 from hadoctor.syntax.element import Element
 from hadoctor.target import PACEMAKER_TARGETS
@@ -208,7 +208,7 @@ def _unfit_probes(history: Element | None) -> Iterator[Failure]:
     for node in _children(history, "node"):
         for resource in node.all("resource_history"):
             for operation in resource.all("operation_history"):
-                code = number(operation.get("rc"))
+                code = parse_unsigned(operation.get("rc"))
                 if operation.get("task") == "probe" and code in UNFIT_CODES:
                     meaning, node_name = operation.get("rc_text") or "", node.get("name") or ""
                     yield Failure(resource.get("id") or "", "probe", node_name, code, meaning)
@@ -291,12 +291,12 @@ def _read_failure(element: Element) -> Failure:
         name or element.get("id") or "?",
         task,
         element.get("node") or "",
-        number(element.get("exitcode")),
+        parse_unsigned(element.get("exitcode")),
         element.get("exitstatus") or "",
         # Pacemaker 2.1 escapes it twice.
         unescape(element.get("exitreason") or ""),
         element.get("status") or "complete",
-        number(interval),
+        parse_unsigned(interval),
         element.get("last-rc-change") or "",
     )
 
@@ -304,13 +304,13 @@ def _read_failure(element: Element) -> Failure:
 def _fail_counts(history: Element | None, now: str | None) -> Iterator[FailCount]:
     for node in _children(history, "node"):
         for resource in node.all("resource_history"):
-            count = number(resource.get("fail-count"))
+            count = parse_unsigned(resource.get("fail-count"))
             if count:
                 yield FailCount(
                     resource.get("id") or "",
                     node.get("name") or "",
                     count,
-                    number(resource.get("migration-threshold")),
+                    parse_unsigned(resource.get("migration-threshold")),
                     seconds_between(resource.get("last-failure"), now),
                 )
 

@@ -21,10 +21,10 @@ from hadoctor.collect.probe.query import SAMPLE_INTERVAL, counter_increases
 from hadoctor.collect.probe.routes import own_interfaces, peer_routes
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.interfaces import Local
+from hadoctor.facts.interfaces import HostAddress
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.pings import ArpAnswers, Ping, Pings
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.node.traffic import Exchange, Traffic
 from hadoctor.model.address import Literal, parse
 
@@ -104,7 +104,7 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
         return interfaces
     if isinstance(cib, Unknown):
         return cib
-    wanted: list[Local] = []
+    wanted: list[HostAddress] = []
     for interface in interfaces.interfaces:
         ipv4 = [address for address in interface.addresses if address.literal.family == 4]
         floating = [address for address in ipv4[1:] if f'value="{address.literal}"'.encode() in cib]
@@ -228,7 +228,7 @@ def _peer_addresses(world: World, cmap: RunningMap) -> list[str]:
     texts += [
         address
         for member in cmap.members
-        if member.nodeid != cmap.own_id
+        if member.nodeid != cmap.local_nodeid
         for address in member.addresses.values()
     ]
     if not isinstance(conf, Unknown) and not isinstance(interfaces, Unknown):
@@ -264,9 +264,13 @@ def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
     rows = (line.split() for table in sockets for line in table)
     # In /proc/net/udp, column 1 is the local address with the port in hexadecimal, and column 12 counts the
     # drops.
-    drops = sum(number(row[12]) for row in rows if len(row) > 12 and row[1].endswith(port_suffixes))
+    drops = sum(
+        parse_unsigned(row[12]) for row in rows if len(row) > 12 and row[1].endswith(port_suffixes)
+    )
     errors = {
-        name: number(value) for name, value in counters.items() if ERROR_COUNTER.fullmatch(name)
+        name: parse_unsigned(value)
+        for name, value in counters.items()
+        if ERROR_COUNTER.fullmatch(name)
     }
     return errors | {"SocketDrops": drops}
 

@@ -15,7 +15,7 @@ from hadoctor.collect.probe.tasks import timed_resolve
 from hadoctor.collect.probe.world import CommandResult, PlainOutput, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces, read_interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import (
     Answer,
     LinkSetup,
@@ -26,7 +26,7 @@ from hadoctor.facts.node.network import (
     Route,
     Routes,
 )
-from hadoctor.facts.node.running import number
+from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS, network
 from hadoctor.model.corosync import Corosync
@@ -78,7 +78,7 @@ def read_table_entry(line: str) -> RouteTableEntry:
         options.get("dev", ""),
         options.get("via", ""),
         options.get("scope", ""),
-        number(options.get("metric")),
+        parse_unsigned(options.get("metric")),
         "pref" in words,
     )
 
@@ -145,7 +145,9 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
     )
     # `Here` is only used to turn the nodelist's entries into addresses, so it needs no host name. This host
     # is the node that has one of its addresses, as packets can only leave from these.
-    host = Here(interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved)
+    host = LocalNodeFinder(
+        interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved
+    )
     nodes = [
         {
             link: (entry.text, host.address(entry, conf.families))

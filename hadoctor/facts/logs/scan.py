@@ -37,7 +37,7 @@ MAX_KEPT_LINES = 40_000
 _TYPICAL_LINE_LENGTH = 250
 SILENCE_SECONDS = 2.0
 """Seconds without a line that end a stretch."""
-FOUND, FIRST, LAST, SKIPPED = " ", "[", "]", "~"
+CLUE_MARK, STRETCH_START, STRETCH_END, SKIPPED = " ", "[", "]", "~"
 """The marks of kept lines: a line with a clue, the first and the last line of a stretch, and either end of
 a part that was dropped."""
 _MAX_SILENCES = 100
@@ -286,7 +286,9 @@ class Scanner:
         )
         starts = [block.number + at for at in block.starts]
         marks = _stretch_marks([*runs, *([line] for line in single_lines)], starts, self._now)
-        kept = sorted((*marks, *((n, FOUND, line) for n, line in hits)), key=lambda entry: entry[0])
+        kept = sorted(
+            (*marks, *((n, CLUE_MARK, line) for n, line in hits)), key=lambda entry: entry[0]
+        )
         block.text = "".join(f"{number}{mark}{line}\n" for number, mark, line in kept)
         block.data, block.hits = b"", []
 
@@ -442,6 +444,6 @@ def _stretch_marks(
         )
         begin = 0
         for end in (*sorted(silence[2] for silence in silences[-_MAX_SILENCES:]), len(entries)):
-            yield entries[begin][0], FIRST, _time_and_host(entries[begin][1])
-            yield entries[end - 1][0], LAST, _time_and_host(entries[end - 1][1])
+            yield entries[begin][0], STRETCH_START, _time_and_host(entries[begin][1])
+            yield entries[end - 1][0], STRETCH_END, _time_and_host(entries[end - 1][1])
             begin = end

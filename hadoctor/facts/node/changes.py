@@ -87,7 +87,7 @@ class Change(NamedTuple):
     """Whether it puts earlier edits into effect, as a restart does."""
 
     @property
-    def of_resources(self) -> bool:
+    def concerns_resource(self) -> bool:
         """Returns whether the change concerns a resource."""
         return any(thing.kind is ThingKind.RESOURCE for thing in self.about)
 
@@ -149,7 +149,7 @@ class Changes(NamedTuple):
     def origin(self, intent: Intent) -> Origin | None:
         return next((origin for origin in self.origins if origin.key == intent.key), None)
 
-    def left_over(self, intent: Intent) -> bool:
+    def is_forgotten(self, intent: Intent) -> bool:
         """Returns whether the intent is known to be older than a day, so that somebody has probably
         forgotten to end it."""
         origin = self.origin(intent)

@@ -248,7 +248,9 @@ class ClusterState(NamedTuple):
             instance for instance in self.resources if instance.role in ("Promoted", "Master")
         )
         # A clone is identified by the outermost container, or by the primitive if the status shows none.
-        return len({instance.parents[:1] or plain(instance.id) for instance in promoted})
+        return len(
+            {instance.parents[:1] or without_instance_number(instance.id) for instance in promoted}
+        )
 
     def name_of(self, nodeid: int) -> str | None:
         """Returns Pacemaker's name for the node with a corosync ID. The nodelist may have no names."""
@@ -290,26 +292,30 @@ class ClusterState(NamedTuple):
         is marked as blocked. A failed resource may also be hidden in a clone or cut off from the text; it
         is then added without a role."""
         failed_to_stop = {
-            plain(failure.resource) for failure in self.failures if failure.task == "stop"
+            without_instance_number(failure.resource)
+            for failure in self.failures
+            if failure.task == "stop"
         }
         resources = [
             resource._replace(blocked=True)
-            if resource.failed and not resource.managed and plain(resource.id) in failed_to_stop
+            if resource.failed
+            and not resource.managed
+            and without_instance_number(resource.id) in failed_to_stop
             else resource
             for resource in self.resources
         ]
         failed = {
-            plain(entry.resource)
+            without_instance_number(entry.resource)
             for entries in (self.failures, self.fail_counts)
             for entry in entries
         }
-        unlisted = sorted(failed - {plain(resource.id) for resource in resources})
+        unlisted = sorted(failed - {without_instance_number(resource.id) for resource in resources})
         return self._replace(
             resources=(*resources, *(ResourceState(name, "", "") for name in unlisted))
         )
 
 
-def plain(name: str) -> str:
+def without_instance_number(name: str) -> str:
     """Returns the ID of a resource without the instance number: `ping:1` becomes `ping`."""
     head, colon, number = name.rpartition(":")
     return head if colon and number.isdecimal() else name
@@ -333,7 +339,7 @@ EXIT_CODE_MEANINGS = {
 """The meaning of each OCF exit code (resource agent API 1.1; Pacemaker Explained, `OCF Return Codes`)."""
 
 
-def said(failure: Failure) -> str:
+def summarize_failure(failure: Failure) -> str:
     """Returns a failure as one line: `monitor on n1: not running (exit reason)`."""
     outcome = failure.meaning.lower() or f"exit code {failure.code}"
     # Pacemaker 3 says "Done" for an action that ran to its end, and capitalises the result.
@@ -347,7 +353,7 @@ def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
     """Merges failures that differ only in their node, for messages. `node` then lists all those nodes."""
     alike: dict[str, list[Failure]] = {}
     for failure in failures:
-        alike.setdefault(said(failure._replace(node="")), []).append(failure)
+        alike.setdefault(summarize_failure(failure._replace(node="")), []).append(failure)
     return [
         next((failure for failure in group if failure.logged), group[0])._replace(
             node=listed(dict.fromkeys(failure.node for failure in group))
@@ -356,7 +362,7 @@ def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
     ]
 
 
-def result(failure: Failure) -> int:
+def effective_exit_code(failure: Failure) -> int:
     """Returns the exit code of a failure, or the equivalent code if the action timed out (124) or its agent
     is not installed (5)."""
     status = failure.status.lower()
@@ -369,14 +375,14 @@ def lacks_agent(failure: Failure) -> bool:
     return failure.status.lower() == "not installed"
 
 
-def meaning(failure: Failure) -> str:
+def explain_exit_code(failure: Failure) -> str:
     """Returns the meaning of a failure in plain words; empty if its exit code has none."""
     if lacks_agent(failure):
         return f"its agent or unit is not installed on {failure.node}"
     # 7 is "not running".
-    if failure.task == "start" and result(failure) == 7:
+    if failure.task == "start" and effective_exit_code(failure) == 7:
         return "the service did not come up"
-    return EXIT_CODE_MEANINGS.get(result(failure), "").format(node=failure.node)
+    return EXIT_CODE_MEANINGS.get(effective_exit_code(failure), "").format(node=failure.node)
 
 
 # All instances of each primitive, with their failures.
@@ -451,13 +457,13 @@ def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
     `ping:1` becomes `ping`."""
     instances: dict[str, list[ResourceState]] = {}
     for resource in cluster.resources:
-        instances.setdefault(plain(resource.id), []).append(resource)
+        instances.setdefault(without_instance_number(resource.id), []).append(resource)
     failures: dict[str, list[Failure]] = {}
     for failure in cluster.failures:
-        failures.setdefault(plain(failure.resource), []).append(failure)
+        failures.setdefault(without_instance_number(failure.resource), []).append(failure)
     counts: dict[str, list[FailCount]] = {}
     for count in cluster.fail_counts:
-        counts.setdefault(plain(count.resource), []).append(count)
+        counts.setdefault(without_instance_number(count.resource), []).append(count)
     return tuple(
         Instances(name, tuple(states), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
         for name, states in instances.items()

@@ -152,9 +152,9 @@ class SbdSlots(NamedTuple):
         return disks if isinstance(disks, Unknown) else SbdSlots(disks.usable)
 
 
-TO_FENCE = frozenset(("reset", "off", "crashdump"))
+FENCING_MESSAGES = frozenset(("reset", "off", "crashdump"))
 """Messages that make a node go down within a second or two."""
-LEFT = frozenset(("clear", "exit"))
+CLEAN_STOP_MESSAGES = frozenset(("clear", "exit"))
 """The content of a node's slot after sbd has stopped normally."""
 
 

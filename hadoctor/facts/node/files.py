@@ -116,10 +116,10 @@ class Authkey(NamedTuple):
 CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces
 /etc/corosync/corosync.conf on all nodes and reloads it."""
-LOCAL = "/etc/corosync/corosync.conf"
+LOCAL_CONF = "/etc/corosync/corosync.conf"
 """The copy that corosync reads."""
 # Commands and advice that findings about Proxmox VE quote.
-QDEVICE = "pvecm qdevice setup ADDRESS"
+QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
 PAUSE_HA = "stop pve-ha-lrm on all nodes, then pve-ha-crm: otherwise the HA watchdog resets nodes"
 WHY_QDEVICE = (
     "the HA manager of Proxmox VE has no fencing device: with two_node: 1 both nodes keep running after a"

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity, preferred_address
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder, preferred_address
 from hadoctor.facts.node.network import Names, Routes
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
@@ -122,7 +122,7 @@ class FirewallUnits(NamedTuple):
 # This host as the cluster's packets see it, and the firewall rules that apply to them.
 
 
-class Crossing(NamedTuple):
+class FirewallContext(NamedTuple):
     """What is needed to trace the cluster's packets through this node's firewall: its rules, and the
     addresses of the host."""
 
@@ -131,7 +131,7 @@ class Crossing(NamedTuple):
     """Unknown if corosync uses an address or name here that cannot be matched to this node."""
 
     @staticmethod
-    def derived(facts: Facts) -> Crossing | Unknown:
+    def derived(facts: Facts) -> FirewallContext | Unknown:
         """Computes the fact once for all rules, because it takes a while to parse a large rule set."""
         corosync, firewall = facts.get(Corosync), facts.get(Firewall)
         interfaces, identity = facts.get(Interfaces), facts.get(Identity)
@@ -147,7 +147,7 @@ class Crossing(NamedTuple):
         if isinstance(names, Unknown):
             return names
         host = cluster_host(corosync, interfaces, identity, names, facts.get(Routes))
-        return Crossing(firewall.rules(), host)
+        return FirewallContext(firewall.rules(), host)
 
 
 def cluster_host(
@@ -159,7 +159,7 @@ def cluster_host(
 ) -> Host | Unknown:
     """Returns this host as the firewall model needs it: its node, its addresses, the resolved names and the
     interface to each peer."""
-    lookup = Here(interfaces, identity, names)
+    lookup = LocalNodeFinder(interfaces, identity, names)
     node = lookup.node(corosync)
     if node is None:
         return Unknown("which node this is")
@@ -188,7 +188,7 @@ def cluster_host(
     )
 
 
-def nameless(corosync: Corosync, host: Host) -> tuple[str, ...]:
+def unresolved_names(corosync: Corosync, host: Host) -> tuple[str, ...]:
     """Returns the names in the nodelist whose addresses are unknown. Packets to them are not checked."""
     return tuple(
         dict.fromkeys(

@@ -93,7 +93,7 @@ class Identity(NamedTuple):
 # The node in the nodelist that this host is.
 
 
-class Here:
+class LocalNodeFinder:
     """Finds the node in the nodelist that this host is.
 
     It searches like corosync 3, in the same order: by the host name, by the host's addresses, then by the
@@ -184,7 +184,7 @@ def _name_entries(corosync: Corosync) -> Iterator[tuple[NodelistNode, Entry]]:
 _RING_ADDRESS = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
 
 
-class Addresses:
+class CorrectAddresses:
     """Works out the correct address for each name in the nodelist. `local` is the node that this host is;
     None if unknown."""
 
@@ -229,7 +229,7 @@ class Addresses:
 
     def denied(self, node: NodelistNode, literal: Literal) -> bool:
         """Returns whether this host's addresses show that `literal` cannot belong to `node`."""
-        return self._interfaces.denies(node, literal, self._local)
+        return self._interfaces.contradicts(node, literal, self._local)
 
     def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         return self._hosts.mappings(name)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import varying
 from hadoctor.facts.node.log import LinkDowns, Log
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, parse_unsigned
 
 
 class LinkState(NamedTuple):
@@ -85,7 +85,7 @@ class Ring(NamedTuple):
         """Returns whether the token has been missing for longer than corosync needs to notice a lost node
         and form a new ring. All its information about members is then outdated."""
         names = ("runtime.config.totem.token", "runtime.config.totem.consensus")
-        token, consensus = (number(running.keys.get(name)) for name in names)
+        token, consensus = (parse_unsigned(running.keys.get(name)) for name in names)
         # Noticing the loss takes `token`, and agreeing on a new ring `consensus`. Half as much again is a
         # margin.
         return token > 0 and self.token_age > 1.5 * (token + consensus)
@@ -177,7 +177,7 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
 
 def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
     """Returns the links to members whose round trip takes more than a tenth of the token timeout."""
-    token, joined = number(running.keys.get("runtime.config.totem.token")), running.joined
+    token, joined = parse_unsigned(running.keys.get("runtime.config.totem.token")), running.joined
     up = (link for link in links.links if link.connected and link.nodeid in joined)
     # The latency is in microseconds and the token in milliseconds: a tenth of it is `token * 1000 / 10`.
     return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]

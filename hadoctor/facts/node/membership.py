@@ -8,7 +8,13 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import QuorumState, RunningMap, RunningMember, RunningNode, number
+from hadoctor.facts.node.running import (
+    QuorumState,
+    RunningMap,
+    RunningMember,
+    RunningNode,
+    parse_unsigned,
+)
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 
@@ -241,9 +247,9 @@ def _node_names(conf: Corosync | Unknown) -> dict[int, str]:
     nodes = () if isinstance(conf, Unknown) else conf.nodes
     settings = [{key: entry.text for key, entry in node.keys.items()} for node in nodes]
     return {
-        number(keys["nodeid"]): keys.get("name") or keys.get("ring0_addr", "")
+        parse_unsigned(keys["nodeid"]): keys.get("name") or keys.get("ring0_addr", "")
         for keys in settings
-        if number(keys.get("nodeid"))
+        if parse_unsigned(keys.get("nodeid"))
     }
 
 

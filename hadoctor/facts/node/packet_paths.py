@@ -9,7 +9,7 @@ from typing import NamedTuple
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.network import Route, Routes, Sockets
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import RunningMap, RunningNode, number
+from hadoctor.facts.node.running import RunningMap, RunningNode, parse_unsigned
 from hadoctor.facts.node.traffic import Capture, Exchange, Flow, Refusal, Traffic
 from hadoctor.model import corosync
 from hadoctor.model.address import Literal, parse
@@ -81,7 +81,7 @@ class Trail(NamedTuple):
         return self.accepted == 0 and (self.passed or 0) >= MIN_PACKETS
 
 
-class Trails(NamedTuple):
+class PacketPaths(NamedTuple):
     """The packet paths to all other nodes, from a capture that lasted `seconds`."""
 
     trails: tuple[Trail, ...] = ()
@@ -92,7 +92,7 @@ class Trails(NamedTuple):
     """The kernel's error counters that grew during the capture: see `Traffic.counters`."""
 
     @staticmethod
-    def derived(facts: Facts) -> Trails | Unknown:
+    def derived(facts: Facts) -> PacketPaths | Unknown:
         traffic, running = facts.get(Traffic), facts.get(RunningMap)
         if isinstance(traffic, Unknown):
             return traffic
@@ -101,7 +101,7 @@ class Trails(NamedTuple):
                 _paths_from_conf(traffic, facts) if running.kind is Missing.NO_ANSWER else running
             )
         if not traffic.capture.seconds:
-            return Trails()
+            return PacketPaths()
         routes, sockets = facts.get(Routes), facts.get(Sockets)
         node_routes = list(
             peer_routes(running, Routes(()) if isinstance(routes, Unknown) else routes)
@@ -120,10 +120,10 @@ class Trails(NamedTuple):
         )
         aliases = {trail.alias for trail in trails}
         others = tuple(stranger for stranger in strangers if stranger.source not in aliases)
-        return Trails(trails, others, traffic.capture.seconds, traffic.counters)
+        return PacketPaths(trails, others, traffic.capture.seconds, traffic.counters)
 
     @property
-    def at_socket(self) -> bool:
+    def has_socket_drops(self) -> bool:
         """Returns whether corosync's sockets have dropped packets."""
         return self.counters.get("SocketDrops", 0) >= MIN_PACKETS
 
@@ -132,7 +132,7 @@ class Trails(NamedTuple):
         return tuple(trail for trail in self.trails if trail.name == name)
 
 
-def _paths_from_conf(traffic: Traffic, facts: Facts) -> Trails | Unknown:
+def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
     """Returns the packet paths according to corosync.conf, for a corosync that does not answer.
 
     Such a daemon may send nothing at all, so only the kernel's error counters show that its packets cannot
@@ -180,7 +180,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> Trails | Unknown:
     # count of 0 on the others then proves nothing, and becomes None.
     if any(trail.left for trail in trails):
         trails = [trail._replace(left=trail.left or None) for trail in trails]
-    return Trails(tuple(trails), (), capture.seconds, traffic.counters)
+    return PacketPaths(tuple(trails), (), capture.seconds, traffic.counters)
 
 
 def _flows_from_peer(capture: Capture, route: Route) -> list[Flow]:
@@ -210,7 +210,7 @@ def _count_packets(flows: list[Flow]) -> int:
 def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
     """Yields the route on each link to each other node of the running nodelist whose address is known."""
     local_member, route_by_peer = (
-        running.member(running.own_id),
+        running.member(running.local_nodeid),
         {(route.link, route.listed): route for route in routes.routes},
     )
     for node in (node for node in running.nodes if local_member and node != running.own):
@@ -390,7 +390,7 @@ class OnPath(NamedTuple):
     reliable."""
 
 
-class Measured(NamedTuple):
+class MeasuredPaths(NamedTuple):
     """The results of the test pings, with the corosync settings needed to judge them."""
 
     pings: Pings
@@ -399,18 +399,18 @@ class Measured(NamedTuple):
     """The token timeout in milliseconds; from the file if the daemon does not answer."""
 
     @staticmethod
-    def derived(facts: Facts) -> Measured | Unknown:
+    def derived(facts: Facts) -> MeasuredPaths | Unknown:
         pings, conf, running = facts.get(Pings), facts.get(Corosync), facts.get(RunningMap)
         if isinstance(pings, Unknown):
             return NOT_MEASURED if pings.kind is Missing.NOT_GIVEN else pings
         if isinstance(conf, Unknown):
             return conf
         keys = {} if isinstance(running, Unknown) else running.keys
-        token = number(keys.get("runtime.config.totem.token")) or conf.timers.token
+        token = parse_unsigned(keys.get("runtime.config.totem.token")) or conf.timers.token
         # Facts saved by older releases of hadoctor lack `Ping.node`, so it is filled in from the nodelist.
         names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
         named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
-        return Measured(pings._replace(pings=tuple(named)), conf, token)
+        return MeasuredPaths(pings._replace(pings=tuple(named)), conf, token)
 
     def slow(self, ping: Ping) -> bool:
         """Returns whether the round trip takes more than a tenth of the token timeout."""

@@ -97,8 +97,8 @@ class RunningMap(NamedTuple):
                 nodeid,
                 keys.get("status", ""),
                 keys.get("ip", "").strip(),
-                number(keys.get("config_version")),
-                number(keys.get("join_count")),
+                parse_unsigned(keys.get("config_version")),
+                parse_unsigned(keys.get("join_count")),
             )
             for nodeid, keys in sorted(by_id.items())
         )
@@ -128,13 +128,15 @@ class RunningMap(NamedTuple):
             for key in ("nodeid", "name", "ring0_addr", "quorum_votes")
         )
         name = name or address or f"node {'?' if nodeid is None else nodeid}"
-        return RunningNode(position, number(nodeid), name, 1 if votes is None else number(votes))
+        return RunningNode(
+            position, parse_unsigned(nodeid), name, 1 if votes is None else parse_unsigned(votes)
+        )
 
     @property
-    def own_id(self) -> int:
+    def local_nodeid(self) -> int:
         """Returns the ID of this node; 0 if unknown."""
         node = self.own
-        reported = number(self.keys.get("runtime.votequorum.this_node_id"))
+        reported = parse_unsigned(self.keys.get("runtime.votequorum.this_node_id"))
         return reported or (node.nodeid if node is not None else 0)
 
     def member(self, nodeid: int) -> RunningMember | None:
@@ -194,21 +196,21 @@ class RunningMap(NamedTuple):
         return any(setting not in (None, "none", "off") for setting in settings)
 
     def port(self, link: int) -> int:
-        configured = number(self.keys.get(f"totem.interface.{link}.mcastport"))
+        configured = parse_unsigned(self.keys.get(f"totem.interface.{link}.mcastport"))
         # By default, corosync 3 uses one port for each link, and corosync 2 the same port for both rings.
         return configured or DEFAULT_PORT + (0 if self._is_corosync_2 else link)
 
     def ping_interval(self, link: int) -> float:
         """Returns the seconds between two pings of knet; 0 if unknown."""
         key = f"runtime.config.totem.interface.{link}.knet_ping_interval"
-        return number(self.keys.get(key)) / 1000
+        return parse_unsigned(self.keys.get(key)) / 1000
 
     def line(self, key: str) -> str:
         """Returns a key with its value, as corosync-cmapctl shows them but without the type."""
         return f"{key} = {self.keys.get(key, '')}"
 
 
-def number(text: str | None) -> int:
+def parse_unsigned(text: str | None) -> int:
     """Parses an unsigned integer; returns 0 for any other text."""
     return int(text) if text and text.isdecimal() and len(text) < 20 else 0
 
@@ -218,7 +220,7 @@ def number(text: str | None) -> int:
 
 def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Interface]:
     """Returns, for each link, the interface that has corosync's address."""
-    member = running.member(running.own_id)
+    member = running.member(running.local_nodeid)
     by_name = {interface.name: interface for interface in interfaces.interfaces}
     by_link = {}
     for link, text in member.addresses.items() if member is not None else ():
@@ -496,7 +498,7 @@ def _listening_ports(
     corosync: Corosync, running: RunningMap, sockets: Sockets
 ) -> Iterator[tuple[str, str]]:
     """Yields the port on which the daemon listens for each link, as a cmap key with its value."""
-    member = running.member(running.own_id)
+    member = running.member(running.local_nodeid)
     addresses = member.addresses if member is not None else {}
     for link in corosync.links:
         address = addresses.get(link.number, "")

@@ -107,7 +107,7 @@ class Service(NamedTuple):
         return self.state.startswith("masked")
 
     @property
-    def mending(self) -> str:
+    def repair_advice(self) -> str:
         """Returns the advice for a unit that systemd cannot load."""
         return sh(
             "systemd-analyze verify -- {}.service names the mistake; then systemctl daemon-reload",
@@ -207,7 +207,7 @@ DAEMONS = {
 """The kernel's names of pacemakerd's daemons, and their full names."""
 TRUNCATED_NAMES = {"corosync-qdevic": "corosync-qdevice"}
 """The full names of other daemons, by the kernel's names for them."""
-OTHERS = {
+OTHER_CLUSTER_PROGRAMS = {
     "heartbeat": "Heartbeat",
     "keepalived": "keepalived",
     "ucarp": "ucarp",

@@ -89,7 +89,7 @@ class IdRegistry:
         self._taken: set[str] = set()
         self._replaces_hash_sign = crmsh.since("4.6.2")
         """Whether the shell replaces `#` by `.` in the ids that it generates."""
-        self._without = TAGS_WITHOUT_ID | {*container_types(crmsh)}
+        self._tags_without_id = TAGS_WITHOUT_ID | {*container_types(crmsh)}
         """The tags of the elements that get no id."""
 
     def take(self, text: str) -> None:
@@ -131,7 +131,7 @@ class IdRegistry:
         instead."""
         referring: list[Element] = []
         todo = [(root, _FALLBACK_PREFIXES.get(root.tag, ""))]
-        tags_without_id = self._without
+        tags_without_id = self._tags_without_id
         while todo:
             element, owner = todo.pop()
             attributes = element.attributes

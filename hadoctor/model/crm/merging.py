@@ -277,7 +277,7 @@ def attach_operation(
         return
     _append_operation(owner.element, op)
     known[_operation_key(op)] = op
-    owner.grown(op)
+    owner.note_added_child(op)
 
 
 def _append_operation(primitive: Element, op: Element) -> None:
@@ -329,7 +329,7 @@ def merge_options(target: CrmObject, source: Element, ids: IdRegistry) -> None:
             continue
         option_set.children.append(child)
         _index_option(child, known)
-        target.grown(child)
+        target.note_added_child(child)
 
 
 def _option_index(target: CrmObject) -> dict[Hashable, Element]:
@@ -367,11 +367,11 @@ def merge_node(target: CrmObject, source: Element) -> None:
             added.append(child)
             continue
         for pair in _merge_pairs(existing, child, target.index):
-            target.grown(pair)
+            target.note_added_child(pair)
     node.children.extend(added)
     for child in added:
         _index_list(child, target.index)
-        target.grown(child)
+        target.note_added_child(child)
 
 
 def _index_list(child: Element, index: dict[Hashable, Element]) -> None:

@@ -167,7 +167,7 @@ class CrmObject:
                     self._firsts.setdefault(descendant.tag, descendant.id)
         return self._firsts.get(tag, "")
 
-    def grown(self, child: Element) -> None:
+    def note_added_child(self, child: Element) -> None:
         """Updates the cache for `first` after `child` was added behind all other children of its kind."""
         if self._firsts is not None:
             for descendant in child.walk():
@@ -188,7 +188,7 @@ class CrmObjects:
 
     def __init__(self) -> None:
         self._all: list[CrmObject] = []
-        self._others: dict[str, CrmObject] = {}
+        self._non_nodes: dict[str, CrmObject] = {}
         """The objects other than nodes, by id."""
         self._nodes: dict[str, CrmObject] = {}
         """The nodes, by id and by uname."""
@@ -203,12 +203,12 @@ class CrmObjects:
             self._nodes.setdefault(obj.id, obj)
             self._nodes.setdefault(obj.element.get("uname") or obj.id, obj)
         else:
-            self._others.setdefault(obj.id, obj)
+            self._non_nodes.setdefault(obj.id, obj)
 
     def other(self, name: str) -> CrmObject | None:
         """Returns the object with this name, ignoring nodes. The shell calls all such objects resources."""
         if _WILDCARDS.isdisjoint(name):
-            return self._others.get(name)
+            return self._non_nodes.get(name)
         return self._match(name, nodes=False)
 
     def node(self, name: str) -> CrmObject | None:
@@ -224,7 +224,7 @@ class CrmObjects:
         import re
         from fnmatch import translate
 
-        names = self._nodes if nodes else self._others
+        names = self._nodes if nodes else self._non_nodes
         if self._comparison_count > _MAX_WILDCARD_COMPARISONS:
             return names.get(pattern)
         self._comparison_count += len(self._all) + _COMPILE_COST
@@ -236,7 +236,7 @@ class CrmObjects:
 
     def ids(self) -> Iterable[str]:
         """Returns the ids that a constraint can refer to."""
-        return self._others.keys()
+        return self._non_nodes.keys()
 
     def last(self, tag: str) -> CrmObject | None:
         """Returns the most recently created object of this kind."""

@@ -147,7 +147,7 @@ def _chain_verdict(step: PathStep, result: _ChainResult) -> Verdict:
     if result.unknown:
         return Undecided(*result.unknown)
     # A drop is not certain if the chain may also accept the packet, or may not see it at all.
-    if drops and (accepts or not step.surely):
+    if drops and (accepts or not step.is_certain):
         rule, why = result.doubt or (drops, step.doubt or _MAY_NOT_APPLY)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
@@ -359,7 +359,7 @@ class PathStep(NamedTuple):
 
     table: Table
     chain: Chain
-    surely: bool
+    is_certain: bool
     """Whether the packet certainly passes through the chain. For chains of an interface or a bridge this
     can be unknown."""
     doubt: str = ""

@@ -14,11 +14,11 @@ from hadoctor.model.firewall.ruleset import (
     FieldCondition,
     FirewallRule,
     NameSet,
+    NumberRange,
     NumberSet,
     PacketField,
     RuleCondition,
     RuleSet,
-    Span,
     Table,
     UncertainCondition,
     Verb,
@@ -143,7 +143,9 @@ def uncertainty_reason(module: str, option: str) -> str:
     return _UNCERTAIN_MODULES.get(module, f"hadoctor cannot evaluate '{name}'")
 
 
-def _condition(field: PacketField, spans: Sequence[Span | None], negated: bool) -> RuleCondition:
+def _condition(
+    field: PacketField, spans: Sequence[NumberRange | None], negated: bool
+) -> RuleCondition:
     """Returns the condition that `field` is in one of the ranges. None stands for a range that could not be
     parsed, and makes the condition uncertain."""
     known = [span for span in spans if span is not None]
@@ -189,7 +191,7 @@ def match_protocol(text: str, family: int, negated: bool) -> RuleCondition:
 
 
 def _port_condition(field: PacketField, text: str, negated: bool) -> RuleCondition:
-    spans: list[Span | None] = []
+    spans: list[NumberRange | None] = []
     for port_range in text.split(","):
         first, colon, last = port_range.partition(":")
         low = ruleset.parse_port(first or "0")

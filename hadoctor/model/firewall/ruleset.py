@@ -218,9 +218,9 @@ def combine_rulesets(*parts: RuleSet) -> RuleSet:
 
 # Sets of values, and membership tests. `None` means 'uncertain' throughout this package.
 
-Span = tuple[int, int]
+NumberRange = tuple[int, int]
 """An inclusive range of numbers."""
-Component = Span | str
+Component = NumberRange | str
 """One value of an element: a range of numbers, or a name. A name that ends in `*` matches any name with
 that prefix."""
 Element = tuple[Component, ...]
@@ -298,7 +298,7 @@ def value_set(elements: Iterable[Element]) -> ValueSet:
     return NameSet(frozenset(name for name in names if not name.endswith("*")), prefixes)
 
 
-def _merge_ranges(spans: list[Span]) -> NumberSet:
+def _merge_ranges(spans: list[NumberRange]) -> NumberSet:
     lows: list[int] = []
     highs: list[int] = []
     for low, high in sorted(spans):
@@ -427,7 +427,7 @@ def parse_address(text: object, family: int) -> int | None:
     return int.from_bytes(packed, "big")
 
 
-def parse_network(text: object, length: object, family: int) -> Span | None:
+def parse_network(text: object, length: object, family: int) -> NumberRange | None:
     """Returns the first and last address of a network. `length` is a prefix length or a netmask."""
     first = parse_address(text, family)
     host_mask = _host_mask(length, family) if isinstance(length, (int, str)) else None
@@ -436,7 +436,7 @@ def parse_network(text: object, length: object, family: int) -> Span | None:
     return first & ~host_mask, first | host_mask
 
 
-def parse_cidr(text: str, family: int) -> Span | None:
+def parse_cidr(text: str, family: int) -> NumberRange | None:
     """Returns the first and last address of a network such as `10.0.0.0/24`, or of a single address."""
     first, _, length = text.partition("/")
     return parse_network(first, length or BITS[family], family)

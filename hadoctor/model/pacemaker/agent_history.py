@@ -104,7 +104,7 @@ FORMER_NAMES = {("aws-vpc-move-ip", "ip"): "address"}
 
 def accepts_parameter(agent: Agent, parameter: str) -> bool:
     """Returns whether any release of the agent declares or reads this parameter."""
-    return agent.takes(parameter) or parameter in _parameters_by_agent().get(
+    return agent.takes_parameter(parameter) or parameter in _parameters_by_agent().get(
         agent.original or agent.name, ()
     )
 
@@ -256,7 +256,7 @@ class RetiredAgent(NamedTuple):
 _IPADDR2 = "ocf:heartbeat:IPaddr2"
 _EVMS_REASON = "EVMS is no longer maintained, and the agent may be removed"
 
-RETIRED: Mapping[str, RetiredAgent] = MappingProxyType(
+RETIRED_AGENTS: Mapping[str, RetiredAgent] = MappingProxyType(
     {
         "ocf:heartbeat:IPaddr": RetiredAgent(
             "it relies on ifconfig and interface aliases",

@@ -134,7 +134,7 @@ class Agent(NamedTuple):
         """Returns whether the device must turn on a fenced node before the node may do anything."""
         return any(action.name == "on" and action.automatic for action in self.actions)
 
-    def takes(self, parameter: str) -> bool:
+    def takes_parameter(self, parameter: str) -> bool:
         """Returns whether the agent has this parameter, or the fencer reads it for a fence agent."""
         if parameter in self.parameters:
             return True
@@ -382,7 +382,7 @@ class Traits(NamedTuple):
     """The shortest failure-timeout in the vendor's guides, in milliseconds."""
     timeouts: tuple[tuple[str, int], ...] = ()
     """Actions for which the vendor's guides set a shorter timeout than the meta-data, in milliseconds."""
-    unordered: bool = False
+    colocated_without_order: bool = False
     """Whether the vendor's guides colocate resources with its promoted instance without an order."""
     generated: bool = False
     """Whether a tool of the vendor writes the constraints and defaults of the whole cluster."""
@@ -444,10 +444,10 @@ TRAITS: Mapping[str, Traits] = {
         "promotable clone",
         (CloneRequirement("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
         timeouts=(("stop", 600_000), ("promote", 900_000)),
-        unordered=True,
+        colocated_without_order=True,
     ),
     "ocf:suse:SAPHanaController": Traits(
-        "promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED), unordered=True
+        "promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED), colocated_without_order=True
     ),
     "ocf:suse:SAPHanaFilesystem": Traits("clone"),
     "ocf:suse:SAPHanaTopology": Traits(

@@ -87,7 +87,7 @@ class Constraint:
         """Yields all members in the order of the text."""
         raise NotImplementedError
 
-    def _one(self, name: str, role: str) -> ConstraintMember | None:
+    def _member(self, name: str, role: str) -> ConstraintMember | None:
         """Returns the member that the attribute `name` names, with the role in the attribute `role`; None
         if `name` is not set."""
         resource_id = self.element.get(name)
@@ -110,7 +110,7 @@ class Location(Constraint):
     """The nodes on which a resource prefers to run, must run or must not run."""
 
     def members(self) -> Iterator[ConstraintMember]:
-        member = self._one("rsc", "role")
+        member = self._member("rsc", "role")
         if member is not None:
             yield member
         for resource_set in self.sets:
@@ -154,12 +154,12 @@ class Colocation(Constraint):
     @cached_property
     def dependent(self) -> ConstraintMember | None:
         """Returns the dependent resource; None if the constraint uses sets."""
-        return self._one("rsc", "rsc-role")
+        return self._member("rsc", "rsc-role")
 
     @cached_property
     def primary(self) -> ConstraintMember | None:
         """Returns the resource that the dependent resource follows; None if the constraint uses sets."""
-        return self._one("with-rsc", "with-rsc-role")
+        return self._member("with-rsc", "with-rsc-role")
 
     def pairs(self) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
         """Yields each dependency as a pair of the dependent member and its primary."""
@@ -187,11 +187,11 @@ class Order(Constraint):
 
     @cached_property
     def first(self) -> ConstraintMember | None:
-        return self._one("first", "first-action")
+        return self._member("first", "first-action")
 
     @cached_property
     def then(self) -> ConstraintMember | None:
-        return self._one("then", "then-action")
+        return self._member("then", "then-action")
 
     @property
     def mode(self) -> str:
@@ -226,7 +226,7 @@ class Ticket(Constraint):
     """Resources that need a ticket of a multi-site cluster."""
 
     def members(self) -> Iterator[ConstraintMember]:
-        member = self._one("rsc", "rsc-role")
+        member = self._member("rsc", "rsc-role")
         if member is not None:
             yield member
         for resource_set in self.sets:

@@ -555,7 +555,7 @@ class FencingPredictor:
         self.devices = fence_devices(pacemaker)
 
     @property
-    def possible(self) -> bool:
+    def has_fencing_method(self) -> bool:
         """Returns whether there is a fence device or watchdog fencing. If fencing is enabled without
         either, Pacemaker starts nothing."""
         return bool(self.devices) or self.watchdog

@@ -345,19 +345,19 @@ class ResourcesByPosition:
         self._starts = [start for start, _, _ in entries]
         self._ends = [-end for _, end, _ in entries]
         self._names = [names for _, _, names in entries]
-        self._around: list[int] = []
+        self._parents: list[int] = []
         """For each element, the index of the element that contains it; -1 if there is none."""
         for index, start in enumerate(self._starts):
             parent = index - 1
             while parent >= 0 and self._ends[parent] < start:
-                parent = self._around[parent]
-            self._around.append(parent)
+                parent = self._parents[parent]
+            self._parents.append(parent)
 
     def at(self, span: Span) -> tuple[str, ...]:
         """Returns the resources of the innermost element that contains the start of `span`."""
         index = bisect_right(self._starts, span.start) - 1
         while index >= 0 and self._ends[index] <= span.start:
-            index = self._around[index]
+            index = self._parents[index]
         return self._names[index] if index >= 0 else ()
 
 

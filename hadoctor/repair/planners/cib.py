@@ -21,8 +21,8 @@ from hadoctor.facts.node.cluster import (
     Failure,
     Instances,
     by_resource,
-    meaning,
-    result,
+    effective_exit_code,
+    explain_exit_code,
 )
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.finding import Applicability, Reported, Severity
@@ -74,7 +74,7 @@ def end_forgotten_pauses(
 def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disruption:
     """Returns FAILOVER after recent maintenance: the scheduler cannot know what was done by hand."""
     recent = any(
-        intent.unwatched and (isinstance(changes, Unknown) or not changes.left_over(intent))
+        intent.unwatched and (isinstance(changes, Unknown) or not changes.is_forgotten(intent))
         for intent in reported.finding.intents
     )
     return Disruption.FAILOVER if recent else Disruption.RESTART
@@ -348,11 +348,14 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         lasting = [
             item
             for item in rsc.failures
-            if result(item) in HARD_ERRORS and not _can_run(context, rsc, item, cluster)
+            if effective_exit_code(item) in HARD_ERRORS
+            and not _can_run(context, rsc, item, cluster)
         ]
         if lasting:
             chmod = _chmod_lines(context, rsc, lasting, cluster)
-            yield _cleanup_procedure(context, rsc, nodes, cures, meaning(lasting[0]), chmod)
+            yield _cleanup_procedure(
+                context, rsc, nodes, cures, explain_exit_code(lasting[0]), chmod
+            )
         else:
             yield from _cleanup(context, cib, rsc, nodes, cures)
 
@@ -394,7 +397,9 @@ def _agent_path(resource: Instances) -> str:
 def _can_run(context: Context, rsc: Instances, failure: Failure, cluster: ClusterContext) -> bool:
     """Returns whether Pacemaker could not execute the agent on this node, but could now."""
     is_local = failure.node == cluster.uname(cluster.local)
-    if not (is_local and result(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason):
+    if not (
+        is_local and effective_exit_code(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason
+    ):
         return False
     state = context.world.stat(context.world.real(_agent_path(rsc)))
     return not isinstance(state, Unknown) and state.kind == "file" and bool(state.mode & 0o111)
@@ -405,7 +410,7 @@ def _chmod_lines(
 ) -> Iterator[str]:
     """Yields lines that make the agent executable: a missing execute bit shows as OCF_ERR_PERM."""
     path = _agent_path(resource)
-    nodes = {failure.node for failure in failures if result(failure) == OCF_ERR_PERM}
+    nodes = {failure.node for failure in failures if effective_exit_code(failure) == OCF_ERR_PERM}
     if not path or not nodes:
         return
     if cluster.uname(cluster.local) in nodes:

@@ -13,7 +13,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Reported
 from hadoctor.model.distributions import CHRONY_FILES, EDITOR
-from hadoctor.phrase import IF_WANTED, INTENTIONAL, is_masked
+from hadoctor.phrase import IF_WANTED, INTENTIONAL, masked_reason
 from hadoctor.repair.planners.script import on_each, remote, while_stopped
 from hadoctor.repair.planners.site import ClusterContext, distribution_lines
 from hadoctor.repair.planners.systemd import (
@@ -86,7 +86,7 @@ def start_time_service(
     elif masked := _masked_unit(context.world):
         yield context.procedure(
             "start a time service",
-            is_masked(masked),
+            masked_reason(masked),
             IF_WANTED,
             sh("  systemctl unmask -- {}", masked),
             sh("  systemctl enable --now -- {}", masked),

@@ -12,7 +12,7 @@ from hadoctor.facts.node.running import QuorumState
 from hadoctor.facts.node.services import DAEMONS, Service, Services, Stack
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.phrase import is_masked
+from hadoctor.phrase import masked_reason
 from hadoctor.repair.plan import unchanged_since_failed_start
 from hadoctor.repair.planners.conf_change import check_conf_quietly
 from hadoctor.repair.planners.corosync_conf import copy_and_start
@@ -172,7 +172,7 @@ def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
 def _objection(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
     for unit in units:
         if unit.state in ("masked", "masked-runtime"):
-            return is_masked(unit.name)
+            return masked_reason(unit.name)
         if unit.refused:
             return f"systemd cannot load {unit.name}.service"
         if unit.active not in ("inactive", "failed"):

@@ -35,7 +35,7 @@ from hadoctor.model.pacemaker.fencing import (
     watchdog_timeout,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import IF_WANTED, is_masked
+from hadoctor.phrase import IF_WANTED, masked_reason
 from hadoctor.repair.planners.script import on_all, restart_all, restart_each, script, while_stopped
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
@@ -205,7 +205,7 @@ def enable_sbd(
         if why not in ("", _UNPROTECTED):
             hint = "Fix that first: otherwise neither sbd nor Pacemaker starts. Then, on this node:"
         elif unit.masked:
-            why, hint = is_masked("sbd"), IF_WANTED
+            why, hint = masked_reason("sbd"), IF_WANTED
         else:
             hint = "On this node:"
         yield context.procedure(

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import BootFirewall, Crossing, Firewall, FirewallUnits
+from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallContext, FirewallUnits
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import BOOT_FILES, EDITOR
 from hadoctor.model.firewall import managers
@@ -65,7 +65,7 @@ def open_for_peers(
     context: Context,
     corosync: Corosync,
     firewall: Firewall,
-    crossing: Crossing,
+    crossing: FirewallContext,
     units: FirewallUnits | Unknown,
 ) -> Repairs:
     blockers = obstacles_of(crossing, corosync)
@@ -74,7 +74,7 @@ def open_for_peers(
 
 @repairs("FW007", "FW100")
 def open_for_helpers(
-    context: Context, firewall: Firewall, crossing: Crossing, units: FirewallUnits | Unknown
+    context: Context, firewall: Firewall, crossing: FirewallContext, units: FirewallUnits | Unknown
 ) -> Repairs:
     """Opens the ports of pcsd, the quorum device, DLM and NTP."""
     blockers = [obstacle for obstacle, _ in context.with_data(FirewallObstacle)]
@@ -239,7 +239,7 @@ def _firewalld_files(scope: str) -> tuple[str, str]:
 def open_at_boot(
     context: Context,
     corosync: Corosync,
-    crossing: Crossing,
+    crossing: FirewallContext,
     firewall: Firewall,
     boot: BootFirewall,
     units: FirewallUnits,
@@ -424,13 +424,15 @@ def packet_lines(flows: tuple[PeerFlow, ...]) -> Iterator[str]:
         yield f"  {flow.protocol}/{flow.ports('-')} {direction} {flow.peer}{on}"
 
 
-def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[FirewallObstacle]:
+def obstacles_of(crossing: FirewallContext, corosync: Corosync) -> list[FirewallObstacle]:
     rules, host = crossing.rules, crossing.host
     return [] if isinstance(host, Unknown) else list(obstacles(rules, corosync, host))
 
 
 @repairs("FW001", "RUN004", "RUN005")
-def check_uncertain_rules(context: Context, corosync: Corosync, crossing: Crossing) -> Repairs:
+def check_uncertain_rules(
+    context: Context, corosync: Corosync, crossing: FirewallContext
+) -> Repairs:
     blockers = obstacles_of(crossing, corosync)
     if any(blocker.standing in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) for blocker in blockers):
         return
@@ -452,7 +454,7 @@ def check_uncertain_rules(context: Context, corosync: Corosync, crossing: Crossi
 
 @repairs("FW002")
 def restrict_to_peers(
-    context: Context, corosync: Corosync, crossing: Crossing, units: FirewallUnits | Unknown
+    context: Context, corosync: Corosync, crossing: FirewallContext, units: FirewallUnits | Unknown
 ) -> Repairs:
     host = crossing.host
     if isinstance(host, Unknown):

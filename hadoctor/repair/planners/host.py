@@ -17,7 +17,7 @@ from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.applications import BrokenAgent
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.host import Storage, Sysctls, Upgrades
-from hadoctor.facts.node.identity import Addresses, Here, Identity, is_host_name
+from hadoctor.facts.node.identity import CorrectAddresses, Identity, LocalNodeFinder, is_host_name
 from hadoctor.facts.node.log import LogStorage
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
@@ -497,13 +497,15 @@ def correct_hosts_file(
     data = context.world.read(HOSTS)
     if isinstance(data, Unknown) or data != hosts.source.data:
         return
-    entry = Here(interfaces, identity, names).node(corosync)
+    entry = LocalNodeFinder(interfaces, identity, names).node(corosync)
     local = entry if isinstance(entry, NodelistNode) else None
     cmap = None if isinstance(running, Unknown) else running
     findings = tuple(item for item in context.findings if isinstance(item.finding.data, WrongHosts))
     if not findings:
         return
-    edit = _HostsEdit(findings, corosync, Addresses(corosync, hosts, interfaces, cmap, local))
+    edit = _HostsEdit(
+        findings, corosync, CorrectAddresses(corosync, hosts, interfaces, cmap, local)
+    )
     state = context.world.stat(HOSTS)
     link = not isinstance(state, Unknown) and state.kind == "link"
     after = hosts.source.text if link else edit.text(hosts.source.text)
@@ -518,7 +520,7 @@ def correct_hosts_file(
             risk=_HOSTS_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
         )
     unfixed = tuple(item for item in findings if item not in cured and edit.node_names((item,)))
-    unsure = tuple(item for item in unfixed if _is_unsure(item))
+    unsure = tuple(item for item in unfixed if _is_undecidable_conflict(item))
     for name in edit.node_names(unsure):
         yield context.procedure(
             f"find out which address {name} has",
@@ -544,7 +546,7 @@ def correct_hosts_file(
         )
 
 
-def _is_unsure(reported: Reported) -> bool:
+def _is_undecidable_conflict(reported: Reported) -> bool:
     return (reported.code, reported.severity) == ("NET010", Severity.WARNING)
 
 
@@ -554,8 +556,10 @@ def _wrong_hosts(reported: Reported) -> WrongHosts:
 
 
 class _HostsEdit:
-    def __init__(self, cures: tuple[Reported, ...], corosync: Corosync, known: Addresses) -> None:
-        self._findings = tuple(item for item in cures if not _is_unsure(item))
+    def __init__(
+        self, cures: tuple[Reported, ...], corosync: Corosync, known: CorrectAddresses
+    ) -> None:
+        self._findings = tuple(item for item in cures if not _is_undecidable_conflict(item))
         self._corosync = corosync
         self._known = known
         # For each name of a node: the node, and its right address if that is known.

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hadoctor.command import joined, sh
 from hadoctor.defect import NotInNodelist, WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Interface, Interfaces, Local
+from hadoctor.facts.interfaces import HostAddress, Interface, Interfaces
 from hadoctor.facts.node.network import Route, UdpSocket
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
@@ -54,7 +54,7 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
 
 @repairs("NET017")
 def make_addresses_static(context: Context) -> Repairs:
-    for local, cures in context.by_data(Local):
+    for local, cures in context.by_data(HostAddress):
         device = local.interface
         address = f"{local.literal}/{local.length}"
         yield context.procedure(
@@ -94,7 +94,7 @@ def correct_routes(
         )
 
 
-def _route_lines(route: Route, local: Local | None) -> Iterator[str]:
+def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
     ipv6 = ":" in route.peer
     ip = sh("ip -6") if ipv6 else sh("ip")
     yield sh("$ {} -brief address", ip)
@@ -201,7 +201,7 @@ def remove_duplicate_address(
             )._replace(job_title=f"remove {text} from {cluster.local}, as another node has it")
 
 
-def _remove_address(local: Local, corosync: Corosync, cluster: ClusterContext) -> Script:
+def _remove_address(local: HostAddress, corosync: Corosync, cluster: ClusterContext) -> Script:
     """Returns the script that removes an address. hadoctor runs it only if its owner has it, too."""
     text = str(local.literal)
     owners = tuple(

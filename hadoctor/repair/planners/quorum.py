@@ -22,14 +22,14 @@ from hadoctor.repair.rollout.actions import CONF
 from hadoctor.thing import daemon, node
 
 _MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
-_CAUSES = ("COR", "FW", "NET", "SEC", "TOT")
+_LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
 _FIX_CLUSTER_HINT = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
 _TIMEOUT = 5
 """The ssh timeout in seconds. If its packets are lost too, ssh would wait two minutes."""
 
 
-@repairs("RUN002", "RUN004", "RUN010", *_CAUSES)
+@repairs("RUN002", "RUN004", "RUN010", *_LOCAL_CAUSE_CODES)
 def find_missing_nodes(
     context: Context,
     corosync: Corosync,
@@ -41,7 +41,7 @@ def find_missing_nodes(
 ) -> Repairs:
     cures = context.with_code(*_MISSING_CODES)
     local_cause = any(
-        item.severity is Severity.ERROR and item.code.startswith(_CAUSES)
+        item.severity is Severity.ERROR and item.code.startswith(_LOCAL_CAUSE_CODES)
         for item in context.related
     )
     if not cures or local_cause or not cluster.missing:

@@ -23,7 +23,7 @@ from hadoctor.model.pacemaker.services import (
     double_mounts,
     service_units,
 )
-from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, is_masked
+from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, masked_reason
 from hadoctor.repair.planners.script import script, unmask
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
@@ -79,7 +79,7 @@ def _unmask(
     enabled = Execute((cluster.local,), ("systemctl", "enable", name))
     return context.procedure(
         f"start {name} at boot",
-        is_masked(name),
+        masked_reason(name),
         IF_WANTED,
         script(cluster, unmask(cluster, name), *([enabled] if start else [])).if_checked(),
         cures=cures,
@@ -122,7 +122,7 @@ def _enable_wait_online(context: Context, unit: str, reported: Reported) -> Repa
     elif unit in known and known[unit].masked:
         yield context.procedure(
             f"wait for the network at boot ({unit})",
-            is_masked(unit),
+            masked_reason(unit),
             IF_WANTED,
             sh("  systemctl unmask -- {}", unit),
             sh("  systemctl enable -- {}", unit),

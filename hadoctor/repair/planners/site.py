@@ -11,7 +11,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.files import Proxmox
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
@@ -156,7 +156,7 @@ def local_name(
     if isinstance(interfaces, Unknown) or isinstance(identity, Unknown):
         return ""
     known = Names(()) if isinstance(names, Unknown) else names
-    node = Here(interfaces, identity, known).node(conf)
+    node = LocalNodeFinder(interfaces, identity, known).node(conf)
     return node.label if isinstance(node, NodelistNode) else ""
 
 

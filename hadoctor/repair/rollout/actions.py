@@ -443,7 +443,7 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
         if not copies:
             yield RolloutRun(identity, "", _EMPTY, {}, state=RunState.STUCK, why=why, doubt=why)
             continue
-        run = max(copies.values(), key=lambda copy: (_RANKS.get(copy.state, 0), copy.serial))
+        run = max(copies.values(), key=lambda copy: (_STATE_RANKS.get(copy.state, 0), copy.serial))
         run = run._replace(serial=max(copy.serial for copy in copies.values()))
         others = [
             node
@@ -458,7 +458,7 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
         yield run
 
 
-_RANKS = {RunState.UNDOING: 1, RunState.STUCK: 1, RunState.DONE: 2, RunState.UNDONE: 3}
+_STATE_RANKS = {RunState.UNDOING: 1, RunState.STUCK: 1, RunState.DONE: 2, RunState.UNDONE: 3}
 """The copy with the highest rank wins. Undoing ranks below DONE, so one node cannot reopen a finished run: an
 undo only begins when all nodes have stored UNDOING."""
 _EMPTY = Rollout((), (), Disruption.NONE)

@@ -13,7 +13,7 @@ from hadoctor.collect.probe.tasks import key_summary
 from hadoctor.facts import Unknown
 from hadoctor.repair import cib_patch, gate
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import MAX_ADDRESSES
+from hadoctor.repair.distribute import MAX_SSH_ADDRESSES
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import SYNC_TIME, Approval, LossKind, node_health, node_losses
 from hadoctor.repair.prediction import Prediction, find_source
@@ -181,7 +181,7 @@ def _fetch_key(
     addresses: list[str] = []
     if not isinstance(settings, Unknown) and settings.own:
         addresses += settings.addresses(settings.own).values()
-    place = (origin, path, addresses[:MAX_ADDRESSES])
+    place = (origin, path, addresses[:MAX_SSH_ADDRESSES])
     monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
 
 

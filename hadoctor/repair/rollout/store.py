@@ -153,6 +153,6 @@ def starting(units: list[str], members: int) -> list[str]:
     return ["/bin/sh", _SCRIPT_PATH, str(members), *units]
 
 
-def forget() -> None:
+def delete_start_script() -> None:
     if os.path.lexists(_SCRIPT_PATH):
         disk.remove(_SCRIPT_PATH)

@@ -139,7 +139,7 @@ def _reliability(node: Subject) -> tuple[bool, bool, int, bool]:
 
 # What the cells of the table show: now, with all nodes online, and without each node.
 
-CONTAINERS = (":docker", ":podman", ":rkt")
+CONTAINER_AGENT_SUFFIXES = (":docker", ":podman", ":rkt")
 """The endings of the agents that run the container of a bundle."""
 
 
@@ -248,7 +248,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
         # bundle get no row.
         if first.around == "bundle" and first.parents:
             bundle = first.parents[0]
-            if first.agent.endswith(CONTAINERS):
+            if first.agent.endswith(CONTAINER_AGENT_SUFFIXES):
                 name = bundle
             elif first.agent.endswith(":remote") or name.startswith(f"{bundle}-ip-"):
                 continue
@@ -273,7 +273,7 @@ def _mark(instance: ResourceState) -> Mark:
 
 # The resources as rows: related ones next to each other, and in the order in which they start.
 
-LANES = 4
+MAX_LANES = 4
 """The number of constraint lines that fit next to the names. Further constraints are only shown as text."""
 MAX_DEPENDENCIES = 20_000
 
@@ -324,7 +324,7 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
             words[end].append(dependency.words)
             if dependency.line and start != end:
                 spans.add((abs(end - start), start, end, dependency.line))
-    lanes: list[dict[int, str]] = [{} for _ in range(LANES)]
+    lanes: list[dict[int, str]] = [{} for _ in range(MAX_LANES)]
     # A span begins with its length, so short lines get the lanes first.
     for _, start, end, style in sorted(spans):
         _draw_line(lanes, start, end, style)

@@ -180,7 +180,7 @@ def _mark(mark: EventMark, x: str, y: int) -> Html:
 
 MAX_FULL_INCIDENTS, MAX_RESOURCES = 100, 12
 """The maximum numbers of incidents shown in full, and of resources in a picture."""
-UNKNOWN = Lane("unknown")
+UNKNOWN_NODE_LANE = Lane("unknown")
 """The lane for incidents whose node is not known."""
 LEGEND = {
     "decisive": "shows the cause",
@@ -264,7 +264,7 @@ def _collapsed_incident(number: int, history: History) -> Html:
 def _overview(history: History, shown: Sequence[int]) -> Html:
     marks = [
         EventMark(
-            Lane(incident.node) if incident.node else UNKNOWN,
+            Lane(incident.node) if incident.node else UNKNOWN_NODE_LANE,
             incident.start,
             number,
             words.headline(incident, history),

@@ -28,7 +28,7 @@ from hadoctor.report.text import Piece, plural
 from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.verdict import Loss
 
-CELLS_MAX = 200_000
+MAX_CELLS = 200_000
 """The size above which no table is drawn; see `picture`."""
 MAX_CONSTRAINTS = 6
 LETTERS = {None: "-"} | {mark: chr(ord("a") + number) for number, mark in enumerate(Mark)}
@@ -40,7 +40,7 @@ LEGEND = {
     Mark.TAKES_OVER: "takes over the promoted role",
     Mark.UNKNOWN: "on a node whose state is unknown",
 }
-NOWHERE = Cells({})
+NO_CELLS = Cells({})
 """The cells of a resource that a view does not have."""
 
 
@@ -59,12 +59,13 @@ def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
         return Html()
     # The table has a cell for each node and resource. The square of the nodes is added so that a cluster
     # with very many nodes is too large even without resources.
-    if len(columns) * (len(table_rows) + len(columns)) > CELLS_MAX:
-        return join(tag("p", "This cluster is too large to draw."), details(cluster))
+    if len(columns) * (len(table_rows) + len(columns)) > MAX_CELLS:
+        return join(tag("p", "This cluster is too large to draw."), prediction_details(cluster))
     names = list(columns)
     heads = (_node_heading(name, all_views, degraded=cluster.degraded) for name in names)
     body = (
-        _table_row(row, first_view_cells.get(row.id, NOWHERE), names, flagged) for row in table_rows
+        _table_row(row, first_view_cells.get(row.id, NO_CELLS), names, flagged)
+        for row in table_rows
     )
     table = tag(
         "table",
@@ -82,7 +83,7 @@ def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
         tag("div", *captions, class_="captions", aria_live="polite"),
         tag("div", table, class_="scroll", tabindex=0, role="group", aria_label="Table"),
         _legend(all_views, table_rows),
-        details(cluster),
+        prediction_details(cluster),
         _script_data(all_views, table_rows, names),
         class_="cluster",
     )
@@ -184,7 +185,7 @@ def _script_data(
                 "key": view.key,
                 # Column 0 has the names of the resources.
                 "lost": columns.index(view.loss.node) + 1 if view.loss else None,
-                "rows": [letters(view.cells.get(row.id, NOWHERE)) for row in table_rows],
+                "rows": [letters(view.cells.get(row.id, NO_CELLS)) for row in table_rows],
             }
             for view in all_views
         ],
@@ -318,7 +319,7 @@ def caption(view: View, cluster: DrawnCluster) -> Html:
     return join(_degraded_warning(cluster), _loss(loss, f"{changes}.{fenced}"))
 
 
-def details(cluster: DrawnCluster) -> Html:
+def prediction_details(cluster: DrawnCluster) -> Html:
     """Returns the text below the table: the assumptions, and the result of losing each node."""
     verdict = cluster.verdict
     if verdict is None or verdict.unchecked:

@@ -221,7 +221,9 @@ class _LossSimulator:
         quorum = quorum_after_loss(node, len(self.initial.nodes), self.corosync)
         notes: list[str] = []
         why_unfenced = (
-            self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
+            self.fencing.why_not(node)
+            if self.fencing.on and self.fencing.has_fencing_method
+            else ""
         )
         try:
             if why_unfenced or len(self.initial.nodes) == 1:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cluster import ClusterState, NodeState, plain
+from hadoctor.facts.node.cluster import ClusterState, NodeState, without_instance_number
 from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_names import remote_name
@@ -138,7 +138,7 @@ class _ResourceQuestion:
         states = (
             instance
             for instance in self.outcome.state.resources
-            if plain(instance.id) in self.primitive_ids
+            if without_instance_number(instance.id) in self.primitive_ids
         )
         return sorted(
             {node for state in states if state.failed or not failed for node in state.nodes}
@@ -188,7 +188,7 @@ class _ResourceQuestion:
         states = [
             instance
             for instance in self.outcome.state.resources
-            if plain(instance.id) in self.primitive_ids
+            if without_instance_number(instance.id) in self.primitive_ids
         ]
         lost = [
             node.name
@@ -387,7 +387,7 @@ def explain_resource_without_scheduler(
         f"the {failure.task} of '{failure.resource}' failed on {failure.node}"
         f" ({failure.meaning or failure.status})"
         for failure in state.failures
-        if plain(failure.resource) in primitive_ids(resource)
+        if without_instance_number(failure.resource) in primitive_ids(resource)
     )
     well = word in ("running", "promoted")
     return WhyAnswer(name, "resource", word, text, well, (*failures, *_fallback_notes(error)))

@@ -10,7 +10,7 @@ from enum import Enum, IntEnum, auto
 from typing import NamedTuple
 
 from hadoctor.command import Command
-from hadoctor.facts.node.cluster import NodeState, plain
+from hadoctor.facts.node.cluster import NodeState, without_instance_number
 from hadoctor.model.pacemaker.node_names import is_connection, remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -42,7 +42,7 @@ class Goal(NamedTuple):
     """Empty for any node."""
 
 
-class FactKind(IntEnum):
+class FactorKind(IntEnum):
     """The kinds of factors. If a reason has several factors, the remedy prefers to change the one of the
     earliest kind."""
 
@@ -83,17 +83,17 @@ class FactKind(IntEnum):
     """A remote or guest node needs a resource."""
 
     @property
-    def is_link(self) -> bool:
+    def is_dependency(self) -> bool:
         """Returns whether the factor only ties a resource to something else, as a constraint or a group
         does. Such a dependency is usually intended."""
-        return self >= FactKind.NEEDS_TICKET
+        return self >= FactorKind.NEEDS_TICKET
 
 
-class Fact(NamedTuple):
+class Factor(NamedTuple):
     """Something in the configuration or the status that helps to defeat a goal, such as a ban or a
     failure."""
 
-    kind: FactKind
+    kind: FactorKind
     text: str
     """A whole clause: `beta is in standby`."""
     at: Span | None = None
@@ -107,12 +107,12 @@ class Fact(NamedTuple):
     """Further clauses, which are shown below the text."""
 
 
-class FactChain(NamedTuple):
+class FactorChain(NamedTuple):
     """A reason: factors that defeat a goal together, whatever else is changed."""
 
     summary: str
     """A clause that can follow "because"."""
-    facts: tuple[Fact, ...]
+    facts: tuple[Factor, ...]
     """The factors, beginning at the resource of the goal. The field is named after its key in the JSON
     output."""
 
@@ -143,7 +143,7 @@ class GoalExplanation(NamedTuple):
     goal: Goal
     met: bool
     """Whether the cluster reaches the goal by itself."""
-    reasons: tuple[FactChain, ...] = ()
+    reasons: tuple[FactorChain, ...] = ()
     """Each reason is enough to defeat the goal. Empty if none was found."""
     remedies: tuple[Remedy, ...] = ()
     """Each remedy is enough to reach the goal; the best comes first."""
@@ -188,11 +188,11 @@ class WhyAnswer(NamedTuple):
 UNRELATED_DISTANCE = 10**6
 """The distance of a resource that no chain of constraints ties to the goal; larger than any real one."""
 _CLUSTER_WIDE_KINDS = (
-    FactKind.SETTING,
-    FactKind.PROPERTY,
-    FactKind.QUORUM,
-    FactKind.NO_FENCE_DEVICE,
-    FactKind.TICKET,
+    FactorKind.SETTING,
+    FactorKind.PROPERTY,
+    FactorKind.QUORUM,
+    FactorKind.NO_FENCE_DEVICE,
+    FactorKind.TICKET,
 )
 """The kinds of factors that apply to all nodes alike."""
 
@@ -235,19 +235,21 @@ def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     return distance_by_id
 
 
-def build_reason(pacemaker: Pacemaker, goal: Goal, factors: Sequence[Fact]) -> FactChain:
+def build_reason(pacemaker: Pacemaker, goal: Goal, factors: Sequence[Factor]) -> FactorChain:
     """Returns the reason that the factors make up. The factor closest to the goal's resource must come
     first."""
-    ordered = sorted(factors, key=lambda factor: (not factor.kind.is_link, not factor.resources))
-    return FactChain(
-        _summarize_facts(goal, factors),
+    ordered = sorted(
+        factors, key=lambda factor: (not factor.kind.is_dependency, not factor.resources)
+    )
+    return FactorChain(
+        _summarize_factors(goal, factors),
         tuple(dict.fromkeys(_with_implicit_links(pacemaker, goal, ordered))),
     )
 
 
 def _with_implicit_links(
-    pacemaker: Pacemaker, goal: Goal, factors: Sequence[Fact]
-) -> Iterator[Fact]:
+    pacemaker: Pacemaker, goal: Goal, factors: Sequence[Factor]
+) -> Iterator[Factor]:
     """Yields the factors, and the dependencies that no constraint states: the order in a group, and the
     resource that a remote node needs."""
     mentioned = [resource for resource in [pacemaker.resources.get(goal.resource)] if resource]
@@ -263,32 +265,32 @@ def _with_implicit_links(
         if relatives and not any(
             earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
         ):
-            yield _group_fact(*relatives[0])
+            yield _group_factor(*relatives[0])
         for resource in () if relatives else named:
             if node := remote_name(resource):
                 what = "its connection" if is_connection(resource) else "its virtual machine"
                 text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
-                yield Fact(FactKind.CONNECTION, text, resource.span, (resource.id,), node)
+                yield Factor(FactorKind.CONNECTION, text, resource.span, (resource.id,), node)
         mentioned += (
             named
-            if factor.kind.is_link
+            if factor.kind.is_dependency
             else [resource for resource in named if resource.kind == "primitive"]
         )
         yield factor
 
 
-def _group_fact(member: Resource, sibling: Resource) -> Fact:
+def _group_factor(member: Resource, sibling: Resource) -> Factor:
     """Returns the factor that says how a resource depends on another member of its group."""
     group = sibling.parent or sibling
     members = [child.id for child in group.children]
     after = member.id in members and members.index(member.id) > members.index(sibling.id)
     text = f"group '{group.id}': '{member.id}' {'starts after' if after else 'runs with'} '{sibling.id}'"
-    return Fact(FactKind.GROUP, text, group.span, (member.id, sibling.id), id=group.id)
+    return Factor(FactorKind.GROUP, text, group.span, (member.id, sibling.id), id=group.id)
 
 
-def _summarize_facts(goal: Goal, factors: Sequence[Fact]) -> str:
+def _summarize_factors(goal: Goal, factors: Sequence[Factor]) -> str:
     """Returns one clause for the factors of a reason, which can follow "because"."""
-    causes = [factor for factor in factors if not factor.kind.is_link]
+    causes = [factor for factor in factors if not factor.kind.is_dependency]
     if not causes:
         kind = "constraints" if factors[1:] else "constraint"
         return f"of the {kind} {quoted([factor.id for factor in factors])}"
@@ -298,7 +300,9 @@ def _summarize_facts(goal: Goal, factors: Sequence[Fact]) -> str:
     # If the reason has dependencies, the causes may be about another resource than the goal's. Name it
     # then.
     name = f"'{ids.pop()}'" if len(ids) == 1 and factors != causes else "it"
-    if goal.aim is Aim.PROMOTED or any(cause.kind is FactKind.PROMOTION_SCORE for cause in causes):
+    if goal.aim is Aim.PROMOTED or any(
+        cause.kind is FactorKind.PROMOTION_SCORE for cause in causes
+    ):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"
 
@@ -360,7 +364,7 @@ def is_reached(goal: Goal, pacemaker: Pacemaker, outcome: TransitionOutcome) -> 
         return all(
             resource.managed and not resource.blocked
             for resource in outcome.state.resources
-            if plain(resource.id) in ids or goal.resource in resource.parents
+            if without_instance_number(resource.id) in ids or goal.resource in resource.parents
         )
     if goal.aim is Aim.UNDISTURBED and not ids.isdisjoint(outcome.stopping):
         return False

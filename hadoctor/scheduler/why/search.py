@@ -23,7 +23,7 @@ from hadoctor.scheduler.start import FEATURE_SET
 from hadoctor.scheduler.why import answer
 from hadoctor.scheduler.why.answer import (
     Aim,
-    FactKind,
+    FactorKind,
     Goal,
     GoalExplanation,
     Remedy,
@@ -84,7 +84,7 @@ class Search:
         relevant = [
             factors
             for factors in all_factors
-            if any(factor.kind is not FactKind.NO_PREFERENCE for factor in factors)
+            if any(factor.kind is not FactorKind.NO_PREFERENCE for factor in factors)
         ]
         reasons = (
             answer.build_reason(self.cluster.pacemaker, goal, factors)
@@ -143,7 +143,7 @@ class _GoalSearch:
         # If a slight preference for the node is enough, the nodes are equal. Lifting any obstacle could
         # then tip the balance, which would not be a useful reason, so only the lack of a preference is
         # kept.
-        tie = [obstacle for obstacle in remaining if obstacle.kind is FactKind.NO_PREFERENCE]
+        tie = [obstacle for obstacle in remaining if obstacle.kind is FactorKind.NO_PREFERENCE]
         remaining = tie if tie and self.holds_without(tie) else remaining
         lifted: list[Obstacle] = []
 
@@ -173,7 +173,7 @@ class _GoalSearch:
         def distance(obstacle: Obstacle) -> float:
             # For a goal of a node, the failures on that node are closest.
             if (
-                obstacle.kind is FactKind.FAILURE
+                obstacle.kind is FactorKind.FAILURE
                 and obstacle.node == goal.node
                 and not goal.resource
             ):
@@ -200,7 +200,9 @@ class _GoalSearch:
         # resource. So the last choice lifts only the dependencies, and the obstacles that are closer than
         # any neighbour.
         causes = [
-            obstacle for obstacle in related if distance(obstacle) < 1 or obstacle.kind.is_link
+            obstacle
+            for obstacle in related
+            if distance(obstacle) < 1 or obstacle.kind.is_dependency
         ]
         choices = (related, obstacles, causes)
         sufficient = next(filter(self.holds_without, choices), None)
@@ -270,7 +272,7 @@ class _GoalSearch:
         has_option = False
         for obstacle in obstacles:
             # A dependency is usually intended, so its removal is not proposed if something else works.
-            if obstacle.kind.is_link and has_option and not chosen.kind.is_link:
+            if obstacle.kind.is_dependency and has_option and not chosen.kind.is_dependency:
                 return
             for variants in obstacle.remedy_options():
                 # Try the first variants and always the last one, which may be the widest, such as all

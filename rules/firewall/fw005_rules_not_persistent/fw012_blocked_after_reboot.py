@@ -58,7 +58,7 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import BootFirewall, Crossing
+from hadoctor.facts.node.firewall import BootFirewall, FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
@@ -70,7 +70,7 @@ from .._packets import obstacle_message
 
 @rule("FW012", severity=Severity.WARNING)
 def blocked_after_reboot(
-    corosync: Corosync, crossing: Crossing, boot: BootFirewall | Unknown
+    corosync: Corosync, crossing: FirewallContext, boot: BootFirewall | Unknown
 ) -> Findings:
     if isinstance(boot, Unknown) or isinstance(crossing.host, Unknown):
         return  # Some tools have no such file. FW001 reports an unknown host.

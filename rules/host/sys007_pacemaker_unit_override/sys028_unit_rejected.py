@@ -50,5 +50,5 @@ def unit_rejected(services: Services) -> Findings:
                 f"systemd rejects {unit.name}.service because of a mistake in its files",
                 at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the daemon runs until it is stopped, but cannot be started again",
-                fix=guided(unit.mending),
+                fix=guided(unit.repair_advice),
             )

@@ -4,12 +4,12 @@ A link does not work because of this host: it does not have the address, or the 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.identity import Here
+from hadoctor.facts.node.identity import LocalNodeFinder
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 
 
-def this_node(corosync: Corosync, host: Here) -> NodelistNode | None:
+def this_node(corosync: Corosync, host: LocalNodeFinder) -> NodelistNode | None:
     """Returns the node of the nodelist that this host is."""
     node: NodelistNode | Unknown | None = (
         host.node(corosync) if corosync.target.since("3.0") else None

@@ -49,9 +49,9 @@ totem {
 
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Interfaces, Local
+from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.facts.node.host import Sysctls
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
@@ -83,7 +83,7 @@ def address_not_on_host(
 ) -> Findings:
     if isinstance(identity, Identity) and isinstance(names, Names):
         no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(DISABLE_IPV6_SYSCTL) == "1"
-        yield from _check_on_host(corosync, Here(interfaces, identity, names), no_ipv6)
+        yield from _check_on_host(corosync, LocalNodeFinder(interfaces, identity, names), no_ipv6)
         return
     candidates = interfaces.nodes_here(corosync)
     parts = [_split_addresses(node, interfaces) for node in candidates]
@@ -104,7 +104,7 @@ def address_not_on_host(
     )
 
 
-def _check_on_host(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
+def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> Findings:
     """Checks the addresses with the facts of the host itself, which show which node it is and what names
     resolve to."""
     node = this_node(corosync, host)
@@ -158,7 +158,7 @@ def _check_on_host(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
             )
 
 
-def _advise_host_or_file(listed_address: Literal, same_network: list[Local]) -> str:
+def _advise_host_or_file(listed_address: Literal, same_network: list[HostAddress]) -> str:
     """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
     if not same_network:
         return (

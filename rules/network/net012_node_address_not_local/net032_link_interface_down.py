@@ -38,7 +38,7 @@ If the interface is down on purpose, for example during maintenance of a switch.
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
@@ -59,7 +59,7 @@ from . import format_address, this_node
 def link_interface_down(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:
-    host = Here(interfaces, identity, names)
+    host = LocalNodeFinder(interfaces, identity, names)
     node = this_node(corosync, host)
     for link, entry in node.addresses.items() if node else ():
         literal = host.address(entry, corosync.families)

@@ -116,7 +116,7 @@ def _drop_in_notes(unit: Service) -> Iterator[Note]:
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.refused:
-        return f"{unit.mending}, and start {start}"
+        return f"{unit.repair_advice}, and start {start}"
     if unit is not None and unit.masked:
         return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, start)
     if unit is not None and unit.loader_error:

@@ -30,7 +30,7 @@ While you debug it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.services import OTHERS, Stack
+from hadoctor.facts.node.services import OTHER_CLUSTER_PROGRAMS, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -50,7 +50,7 @@ def daemon_suspended(stack: Stack) -> Findings:
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
     for process in stack.processes if stack.configured else ():
         # OTHERS are programs outside this cluster stack, such as keepalived.
-        if process.stopped and process.name not in OTHERS:
+        if process.stopped and process.name not in OTHER_CLUSTER_PROGRAMS:
             suspended.setdefault(process.full_name, []).append(process.pid)
     for name, pids in suspended.items():
         yield Finding(

@@ -9,9 +9,9 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Absent, Alive
-from hadoctor.facts.node.packet_paths import Trails
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note
 from hadoctor.phrase import listed
@@ -64,7 +64,7 @@ def still_forming_reason(running: RunningMap, log: Log | Unknown) -> AbsenceReas
     # second and one to spare.
     if (
         isinstance(log, Unknown)
-        or not 0 < log.now - log.since <= 2 + sum(map(number, timers)) / 1000
+        or not 0 < log.now - log.since <= 2 + sum(map(parse_unsigned, timers)) / 1000
     ):
         return None
     return AbsenceReason(
@@ -97,7 +97,7 @@ class MissingNodeFacts(NamedTuple):
     """The facts from which the cause of a missing node is worked out."""
 
     running: RunningMap
-    paths: Trails | Unknown
+    paths: PacketPaths | Unknown
     pings: Pings | Unknown
     hosts: Hosts | Unknown
     key: Authkey | Unknown
@@ -106,7 +106,7 @@ class MissingNodeFacts(NamedTuple):
     def evidence_for(self, absent: Absent) -> PeerEvidence:
         """Returns all the evidence about one missing node."""
         running = self.running
-        paths = Trails() if isinstance(self.paths, Unknown) else self.paths
+        paths = PacketPaths() if isinstance(self.paths, Unknown) else self.paths
         unencrypted = running.keys and running.transport == "knet" and not running.encrypts
         return gather_evidence(absent, paths, self.pings, running.group)._replace(
             other_address=check_hosts_file(absent, self.hosts)[0],

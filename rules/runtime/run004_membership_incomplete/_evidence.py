@@ -9,7 +9,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.membership import Absent
 from hadoctor.facts.node.network import Route
-from hadoctor.facts.node.packet_paths import Trail, Trails
+from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.traffic import CLOSED, UNREACHABLE
 from hadoctor.finding import Note
@@ -142,7 +142,7 @@ def _text_if(condition: object, text: str) -> str:
 
 
 def gather_evidence(
-    absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: str
+    absent: Absent, all_paths: PacketPaths, pings: Pings | Unknown, group: str
 ) -> PeerEvidence:
     """Returns the evidence from the packet capture, the routes and the pings. `group` is our multicast
     address."""
@@ -222,7 +222,7 @@ def gather_evidence(
     )
 
 
-def find_same_mac_node(absent: Absent, paths: Trails, interfaces: Interfaces | Unknown) -> str:
+def find_same_mac_node(absent: Absent, paths: PacketPaths, interfaces: Interfaces | Unknown) -> str:
     """Returns the name of another node with the peer's hardware address, or an empty string.
 
     If more nodes share the address, a router answers for them."""

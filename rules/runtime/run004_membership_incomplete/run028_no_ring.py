@@ -41,7 +41,7 @@ from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.membership import other_nodes
 from hadoctor.facts.node.network import Routes
-from hadoctor.facts.node.packet_paths import Trails
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
@@ -58,7 +58,7 @@ def no_ring(
     ring: Ring,
     knet: KnetLinks | Unknown,
     routes: Routes | Unknown,
-    paths: Trails | Unknown,
+    paths: PacketPaths | Unknown,
     pings: Pings | Unknown,
     hosts: Hosts | Unknown,
     key: Authkey | Unknown,

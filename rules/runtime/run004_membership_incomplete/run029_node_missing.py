@@ -48,7 +48,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
-from hadoctor.facts.node.packet_paths import Trails
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
@@ -72,7 +72,7 @@ def node_missing(
     log: Log | Unknown,
     key: Authkey | Unknown,
     history: FenceHistory | Unknown,
-    paths: Trails | Unknown,
+    paths: PacketPaths | Unknown,
     pings: Pings | Unknown,
     interfaces: Interfaces | Unknown,
 ) -> Findings:

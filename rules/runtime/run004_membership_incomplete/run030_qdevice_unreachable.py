@@ -37,7 +37,13 @@ While the server of the quorum device is being restarted.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import QdeviceHealth, QuorumState, RunningMap, Voter, number
+from hadoctor.facts.node.running import (
+    QdeviceHealth,
+    QuorumState,
+    RunningMap,
+    Voter,
+    parse_unsigned,
+)
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -62,7 +68,7 @@ def qdevice_unreachable(
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        server_port = number(device.host.rpartition(":")[2])
+        server_port = parse_unsigned(device.host.rpartition(":")[2])
         yield Finding(
             f"the quorum device {device.host} gives no vote: {device.state.lower()}",
             at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
@@ -88,7 +94,9 @@ def qdevice_unreachable(
         )
     # The check below skips this node, as the state of its own daemon, checked above, is more reliable than
     # the list of members.
-    own_id = running.own_id or (quorum.nodeid if device and isinstance(quorum, QuorumState) else 0)
+    own_id = running.local_nodeid or (
+        quorum.nodeid if device and isinstance(quorum, QuorumState) else 0
+    )
     no_device = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
     # pcs marks all nodes as not registered (NR) in a cluster that has no device. With a device, the list
     # has the voter 0, or a member with several flags such as "A,V,NMW".

@@ -36,7 +36,7 @@ Never. Raise `totem.token`, or use a faster network.
 """
 
 from hadoctor.facts.node.links import KnetLinks, slow_links
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -54,7 +54,7 @@ from . import STATS
     advice="move other traffic off that link, or raise the token timeout",
 )
 def link_slow(running: RunningMap, knet: KnetLinks) -> Findings:
-    token = number(running.keys.get("runtime.config.totem.token"))
+    token = parse_unsigned(running.keys.get("runtime.config.totem.token"))
     for link in slow_links(running, knet):
         latency = max(link.latency, link.latency_now)
         name = running.name(link.nodeid)

@@ -94,9 +94,13 @@ def _predecessor(running: RunningMap) -> list[str]:
         if member.status == "joined"
         and isinstance(address := parse(member.addresses.get(0, "")), Literal)
     }
-    if addresses.keys() != running.joined or running.own_id not in addresses or len(addresses) < 2:
+    if (
+        addresses.keys() != running.joined
+        or running.local_nodeid not in addresses
+        or len(addresses) < 2
+    ):
         return []
     # Each node gets the token from the member with the next lower address, and the lowest one from the
     # highest.
     token_order = sorted(addresses, key=addresses.__getitem__)
-    return [running.name(token_order[token_order.index(running.own_id) - 1])]
+    return [running.name(token_order[token_order.index(running.local_nodeid) - 1])]

@@ -15,8 +15,8 @@ from hadoctor.facts.node.cluster import (
     Instances,
     by_resource,
     can_start_resources,
-    plain,
     stopped_resources,
+    without_instance_number,
 )
 from hadoctor.facts.reasons import Question, Reasons, WaitFinder
 from hadoctor.finding import Fix, Severity, guided
@@ -79,7 +79,7 @@ def rate_stopped(
         return
     related_set_of, pending = (
         _related_resources(pacemaker),
-        {plain(name) for name in cluster.pending},
+        {without_instance_number(name) for name in cluster.pending},
     )
     rule_based = (
         resource.id

@@ -37,7 +37,7 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, meaning
+from hadoctor.facts.node.cluster import ClusterState, explain_exit_code
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -54,7 +54,7 @@ from .._trouble import TroubleKind, find_troubles, with_agent_error
 )
 def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
-        cause = meaning(trouble.failures[0]) if trouble.failures else ""
+        cause = explain_exit_code(trouble.failures[0]) if trouble.failures else ""
         finding = trouble.finding(
             f"resource '{trouble.instances.id}' is blocked",
             f"{cause}{'; ' * bool(cause)}the cluster does not touch it until its node is fenced or the"

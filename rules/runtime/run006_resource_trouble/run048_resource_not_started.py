@@ -47,7 +47,12 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, meaning, plain, said
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    explain_exit_code,
+    summarize_failure,
+    without_instance_number,
+)
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -101,12 +106,17 @@ def _stopped_finding(
 ) -> Finding:
     instances = stopped.instances
     failed_probes = [
-        failure for failure in cluster.unfit if plain(failure.resource) == instances.id
+        failure
+        for failure in cluster.unfit
+        if without_instance_number(failure.resource) == instances.id
     ]
     query = Question(instances.id)
     confirmed = reasons.of(query).reasons
     if failed_probes:
-        detail, why = f": {said(failed_probes[0])}", meaning(failed_probes[0])
+        detail, why = (
+            f": {summarize_failure(failed_probes[0])}",
+            explain_exit_code(failed_probes[0]),
+        )
     elif stopped.purpose and confirmed:
         detail, why = f": {confirmed[0].summary}", f"{INTENDED}: {explanation.why(query)}"
     elif stopped.purpose:
@@ -124,7 +134,7 @@ def _stopped_finding(
                 for name in instances.first.parents
             ),
             *(
-                Note(crm_mon_evidence(f'node name="{failure.node}"'), said(failure))
+                Note(crm_mon_evidence(f'node name="{failure.node}"'), summarize_failure(failure))
                 for failure in failed_probes[1:]
             ),
         ),

@@ -50,7 +50,13 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, by_resource, meaning, plain, said
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    by_resource,
+    explain_exit_code,
+    summarize_failure,
+    without_instance_number,
+)
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -72,7 +78,7 @@ from .._trouble import crm_mon_evidence, with_agent_error
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
     by_id = {instances.id: instances for instances in by_resource(cluster)} if cluster.unfit else {}
     for failure in cluster.unfit:
-        name = plain(failure.resource)
+        name = without_instance_number(failure.resource)
         instances, resource = by_id.get(name), pacemaker.resources.get(name)
         if (
             instances is None
@@ -86,9 +92,9 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             resource
         ):
             finding = Finding(
-                f"resource '{name}' cannot run on {failure.node}: {said(failure)}",
+                f"resource '{name}' cannot run on {failure.node}: {summarize_failure(failure)}",
                 at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
-                why=meaning(failure) or "a failover to that node does not work",
+                why=explain_exit_code(failure) or "a failover to that node does not work",
                 about=resources(name),
             )
             yield with_agent_error(finding, (failure,), log)

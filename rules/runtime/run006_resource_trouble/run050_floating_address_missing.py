@@ -62,7 +62,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster import ClusterState, by_resource, plain
+from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -84,11 +84,11 @@ from hadoctor.thing import resources
 def floating_address_missing(
     cluster: ClusterState, interfaces: Interfaces, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
-    own_name = cluster.name_of(running.own_id)
+    own_name = cluster.name_of(running.local_nodeid)
     if own_name is None or own_name not in cluster.sure or cluster.at_work:
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}
-    busy = {plain(name) for name in cluster.pending}
+    busy = {without_instance_number(name) for name in cluster.pending}
     for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
         if vip.literal is None or vip.is_lvs_real_server or vip.resource.clone or instances is None:

@@ -30,7 +30,14 @@ If it runs only at some hours, or only at one of several sites.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource, meaning, plain, said
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Instances,
+    by_resource,
+    explain_exit_code,
+    summarize_failure,
+    without_instance_number,
+)
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -67,7 +74,9 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
     ]
     # Of the node attributes that `ClusterState` keeps, only those of ping resources can be "0".
     zero_pings = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
-    failed_probes = {plain(probe.resource): probe for probe in reversed(cluster.unfit)}
+    failed_probes = {
+        without_instance_number(probe.resource): probe for probe in reversed(cluster.unfit)
+    }
     for resource in find_idle(cluster, pacemaker):
         failed_promotes = (
             failure for failure in resource.instances.failures if failure.task == "promote"
@@ -76,11 +85,11 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         if failure := next(failed_promotes, failed_probes.get(resource.instances.id)):
             cleanup = sh("crm_resource --refresh --resource={}", resource.instances.id)
             fix = guided(f"correct that; then: {cleanup}")
-            message = f"{resource.description}: {said(failure)}"
+            message = f"{resource.description}: {summarize_failure(failure)}"
             yield Finding(
                 message,
                 crm_mon_evidence(resource.line),
-                why=meaning(failure),
+                why=explain_exit_code(failure),
                 fix=fix,
                 about=resource.about,
             )

@@ -68,7 +68,7 @@ from hadoctor.thing import node
 def node_without_fence_device(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
-    own_name = cluster.name_of(running.own_id)
+    own_name = cluster.name_of(running.local_nodeid)
     if not cluster.fencing or not pacemaker.whole or own_name is None:
         return
     # A fencer does not know the devices that a constraint bans from its node, as is usual for the device that

@@ -40,7 +40,7 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import TO_FENCE, SbdDisks
+from hadoctor.facts.node.fencing import FENCING_MESSAGES, SbdDisks
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity
@@ -66,7 +66,7 @@ def sbd_message_unread(
 ) -> Findings:
     for disk in disks.usable if is_sbd_watching(stack) else ():
         slot = disk.slot(own_slot_name(settings, identity))
-        if slot is not None and slot.message in TO_FENCE:
+        if slot is not None and slot.message in FENCING_MESSAGES:
             yield Finding(
                 f"'{disk.path}' has the request '{slot.message}' for this node, but sbd does not react",
                 at=sbd_list_evidence(disk, slot),

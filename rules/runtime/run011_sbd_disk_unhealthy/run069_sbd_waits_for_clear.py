@@ -60,7 +60,7 @@ SBD_STARTMODE=always
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import LEFT, TO_FENCE, SbdSlots
+from hadoctor.facts.node.fencing import CLEAN_STOP_MESSAGES, FENCING_MESSAGES, SbdSlots
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity, guided
@@ -94,7 +94,7 @@ def sbd_waits_for_clear(
     for disk in slots.disks:
         slot = disk.slot(own_slot)
         # LEFT has the messages that a slot holds after sbd has stopped normally: clear and exit.
-        if slot is not None and slot.message not in LEFT:
+        if slot is not None and slot.message not in CLEAN_STOP_MESSAGES:
             clear = sh("sbd -d {} -- message {} clear", disk.path, own_slot)
             yield Finding(
                 f"sbd does not start: '{disk.path}' still has the request '{slot.message}' for this node,"
@@ -109,7 +109,7 @@ def _check_all_slots(slots: SbdSlots) -> Findings:
     """Yields a finding for each slot that still has a fencing request. This is used if it is unknown
     whether sbd runs."""
     for disk in slots.disks:
-        for slot in (slot for slot in disk.slots or () if slot.message in TO_FENCE):
+        for slot in (slot for slot in disk.slots or () if slot.message in FENCING_MESSAGES):
             clear = sh("sbd -d {} -- message {} clear", disk.path, slot.node)
             yield Finding(
                 f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",

@@ -37,7 +37,7 @@ Until the cause on that node is corrected.
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, plain, said
+from hadoctor.facts.node.cluster import ClusterState, summarize_failure, without_instance_number
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -59,7 +59,7 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                 f"node '{node.name}' is in standby after a failure (on-fail=standby): {usable_text}",
                 at=crm_mon_evidence(f'name="{node.name}" standby_onfail="true"'),
                 notes=tuple(
-                    Note(crm_mon_evidence(f'id="{failure.resource}"'), said(failure))
+                    Note(crm_mon_evidence(f'id="{failure.resource}"'), summarize_failure(failure))
                     for failure in failures
                 ),
                 why="the cluster runs no resources there until the failure is cleaned up",
@@ -67,6 +67,8 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                 fix=guided(f"correct the cause; then: {cleanup}"),
                 about=(
                     thing.node(node.name),
-                    *thing.resources(*(plain(failure.resource) for failure in failures)),
+                    *thing.resources(
+                        *(without_instance_number(failure.resource) for failure in failures)
+                    ),
                 ),
             )

@@ -14,7 +14,7 @@ import tarfile
 import pytest
 
 import hadoctor
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, Text, dump
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText, dump
 from hadoctor.engine.fix import fix, make_checker
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability
@@ -184,7 +184,9 @@ def test_a_command_in_a_comment_of_a_cib_stays():
 
 
 def test_saved_facts_between_messages_of_ssh():
-    saved = dump(NodeSnapshot("n1", 0, {"corosync.conf": Text("c", TEXTS["conf"].encode())}, {}))
+    saved = dump(
+        NodeSnapshot("n1", 0, {"corosync.conf": NodeText("c", TEXTS["conf"].encode())}, {})
+    )
     around = f"Warning: Permanently added 'n1' to the list.\n{saved}\nConnection to n1 closed.\n"
     assert said(around) == said(saved) != set()
 

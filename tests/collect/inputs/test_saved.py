@@ -20,7 +20,7 @@ from hadoctor.collect.inputs.snapshot import (
     CIB,
     CONF,
     NodeSnapshot,
-    Text,
+    NodeText,
     _load_fact,
     dump,
     load,
@@ -38,8 +38,10 @@ NODE = NodeSnapshot(
     "n1",
     1000.5,
     {
-        CONF: Text("/etc/corosync/corosync.conf", b"totem {\n    version: 2\n    key: geheim\n}\n"),
-        CIB: Text(
+        CONF: NodeText(
+            "/etc/corosync/corosync.conf", b"totem {\n    version: 2\n    key: geheim\n}\n"
+        ),
+        CIB: NodeText(
             "cibadmin --query",
             b'<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/><resources>'
             b'<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="i">'
@@ -170,7 +172,7 @@ def test_masking_hides_tokens_and_changes_no_finding(name) -> None:
     cib = NODE.texts[CIB].data.replace(b"passwd", name.encode()).replace(b"geheim", b"it's-Zq7Xw9")
     key = b"".join(b"%d" % one for one in range(100)).replace(b"1", b"abcdef")
     conf = b"totem {\n    version: 2\n    token: 300\n    key: %s # old }\n}\n" % key
-    texts = {CONF: Text("corosync.conf", conf), CIB: Text("cibadmin --query", cib)}
+    texts = {CONF: NodeText("corosync.conf", conf), CIB: NodeText("cibadmin --query", cib)}
     node = NODE._replace(texts=texts, facts={Identity: Unknown("failed: -P it's-Zq7Xw9")})
     saved = dump(node)
     assert "Zq7Xw9" not in saved

@@ -10,7 +10,13 @@ import pytest
 from hadoctor.collect.pasted.crm_mon import parse_failure
 from hadoctor.collect.pasted.part import Part
 from hadoctor.collect.pasted.readers import host, pacemaker
-from hadoctor.facts.node.cluster import ClusterState, NoCluster, by_resource, plain, result
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    NoCluster,
+    by_resource,
+    effective_exit_code,
+    without_instance_number,
+)
 from hadoctor.facts.node.fencing import FenceHistory
 from tests.extent import rounds
 
@@ -58,7 +64,7 @@ def essence(state):
         "summary": (state.dc, state.quorate, state.maintenance),
         "nodes": {(n.name, n.online, n.standby, n.unclean, n.pending) for n in state.nodes},
         "resources": {
-            (one.id, one.stopped, tuple(map(plain, one.first.parents))): {
+            (one.id, one.stopped, tuple(map(without_instance_number, one.first.parents))): {
                 (c.role, frozenset(c.nodes), c.failed, c.blocked, c.managed)
                 for c in one.instances
                 if c.active
@@ -66,10 +72,20 @@ def essence(state):
             for one in by_resource(state)
         },
         "failures": {
-            (plain(f.resource), f.task, f.node, result(f), f.reason, f.interval)
+            (
+                without_instance_number(f.resource),
+                f.task,
+                f.node,
+                effective_exit_code(f),
+                f.reason,
+                f.interval,
+            )
             for f in state.failures
         },
-        "counts": {(plain(c.resource), c.node, c.failures, c.threshold) for c in state.fail_counts},
+        "counts": {
+            (without_instance_number(c.resource), c.node, c.failures, c.threshold)
+            for c in state.fail_counts
+        },
     }
 
 
@@ -134,7 +150,12 @@ def test_wrapped_lines_say_the_same():
 )
 def test_wordings_of_a_failure(line, code, reason):
     found = parse_failure(line)
-    assert (found.resource, found.node, result(found), found.reason) == ("a_b", "n", code, reason)
+    assert (found.resource, found.node, effective_exit_code(found), found.reason) == (
+        "a_b",
+        "n",
+        code,
+        reason,
+    )
 
 
 def test_what_is_not_shown_is_marked():

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.probe.changes import files
 from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
 from hadoctor.collect.probe.inventory import with_inventory
@@ -111,7 +111,7 @@ def test_a_file_that_becomes_a_link_while_it_is_read(etc, hidden):
 
 @pytest.mark.parametrize(("name", "mode"), [(b"config", 0o600), (b"passwd_script", 0o755)])
 def test_no_digest_from_which_a_secret_could_be_guessed(name, mode):
-    cib = Text(CIB, RESOURCES.replace(b'"config"', b'"%s"' % name))
+    cib = NodeText(CIB, RESOURCES.replace(b'"config"', b'"%s"' % name))
     state = {"/etc/my.cnf": ("file", mode, "root", "root", 13, 0.0)}
     host = world({"/etc/my.cnf": "echo hunter2\n"}, stats=state, measures=[Mounts({})])
     found = with_inventory(host, NodeSnapshot("n1", 0, {CIB: cib}, {})).facts[Inventory]
@@ -132,5 +132,5 @@ def test_secrets_in_the_inventory():
 def test_a_password_of_the_cib_in_the_lines_of_an_agent():
     cib = RESOURCES.replace(b'"binary" value="/nfs/mysqld"', b'"test_passwd" value="hunter22"')
     failure = Failure("db", "start", "n1", 1, logged=("mysql -phunter22 failed",))
-    found = mask_logged_passwords(ClusterState("n1", failures=(failure,)), Text(CIB, cib))
+    found = mask_logged_passwords(ClusterState("n1", failures=(failure,)), NodeText(CIB, cib))
     assert found.failures[0].logged == ("mysql -p******** failed",)

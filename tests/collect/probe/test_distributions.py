@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import SNAPSHOT_DEFAULTS, Text
+from hadoctor.collect.inputs.snapshot import DEFAULTS_FILE, NodeText
 from hadoctor.collect.probe.configuration import read_texts
 from hadoctor.collect.probe.corosync import ring_counters
 from hadoctor.facts.node.links import Ring
@@ -15,8 +15,8 @@ from .worlds import world
 @pytest.mark.parametrize("folder", ["default", "sysconfig"])
 def test_settings_of_the_service(folder: str) -> None:
     path = f"/etc/{folder}/corosync"
-    found = read_texts(world({path: "OPTIONS=-x\n"})).by_name[SNAPSHOT_DEFAULTS]
-    assert found == Text(path, b"OPTIONS=-x\n")
+    found = read_texts(world({path: "OPTIONS=-x\n"})).by_name[DEFAULTS_FILE]
+    assert found == NodeText(path, b"OPTIONS=-x\n")
 
 
 def test_counters_of_corosync_2() -> None:

@@ -6,7 +6,7 @@ import shutil
 import pytest
 from hadoctor.rules.sap.sap007_hana_hook_denied import hana_hook_denied
 
-from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.applications import hana_databases
 from hadoctor.collect.probe.gather import WatchedWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
@@ -144,7 +144,7 @@ def test_before_the_sites_are_known(node, sudoers, count):
 def test_the_printed_command_allows_the_hook(node):
     one = node("ALL ALL=(ALL) ALL\n@includedir /etc/sudoers.d")
     before = asked(one)
-    pacemaker = pacemaker_of(Text("cib", one.text.encode()), DEFAULTS)
+    pacemaker = pacemaker_of(NodeText("cib", one.text.encode()), DEFAULTS)
     (finding,) = hana_hook_denied.check(pacemaker, HanaDatabases((before,)))
     assert one.run("sh", "-c", finding.fix.title.removeprefix("on both sites: ")).ok
     assert asked(one).refused == ()

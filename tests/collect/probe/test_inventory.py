@@ -1,6 +1,6 @@
 """The inventory has what is set, and leaves out what varies, is secret or may hang."""
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.probe.inventory import with_inventory
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts.node.host import Inventory
@@ -17,7 +17,7 @@ RESOURCES = b"""<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" adm
 
 
 def inventory(*arguments, **options):
-    node = NodeSnapshot("n1", 0, {CIB: Text(CIB, RESOURCES)}, {})
+    node = NodeSnapshot("n1", 0, {CIB: NodeText(CIB, RESOURCES)}, {})
     return with_inventory(world(*arguments, **options), node).facts[Inventory]
 
 

@@ -60,11 +60,11 @@ def test_fence_agents() -> None:
     assert found.parameters["ipaddr"].deprecated
     assert "password" in found.parameters["auth"].words
     assert not found.parameters["action"].required
-    assert found.takes("pcmk_host_list")
-    assert not found.takes("pcmk-host-list")
+    assert found.takes_parameter("pcmk_host_list")
+    assert not found.takes_parameter("pcmk-host-list")
     address = agent("ocf", "heartbeat", "IPaddr2")
     assert address is not None
-    assert not address.takes("pcmk_host_list")
+    assert not address.takes_parameter("pcmk_host_list")
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def test_releases_are_merged() -> None:
     assert found.parameters["routing_table"].required
     assert not found.parameters["interface"].required
     assert len(agents.releases("ocf", "suse", "SAPHanaTopology")) == 3
-    assert agent("ocf", "suse", "SAPHanaTopology").takes("SAPHanaFilter")
+    assert agent("ocf", "suse", "SAPHanaTopology").takes_parameter("SAPHanaFilter")
 
 
 def test_copies() -> None:
@@ -183,7 +183,7 @@ def test_as_the_installed_agent_says(name: str) -> None:
 def test_a_fence_agent_takes_names_with_dashes(type, taken, ignored):
     given = f"{taken} {ignored}".split()
     found = agent("stonith", "", type)
-    assert [name for name in given if not found.takes(name)] == ignored.split()
+    assert [name for name in given if not found.takes_parameter(name)] == ignored.split()
     program = Path("/usr/sbin", type)
     if not program.exists():
         pytest.skip("the agent is not installed")
@@ -193,5 +193,5 @@ def test_a_fence_agent_takes_names_with_dashes(type, taken, ignored):
 
 
 def test_other_agents_do_not_take_names_with_dashes():
-    assert not agent("stonith", "", "fence_xvm").takes("key-file")
-    assert not agent("ocf", "heartbeat", "IPaddr2").takes("cidr-netmask")
+    assert not agent("stonith", "", "fence_xvm").takes_parameter("key-file")
+    assert not agent("ocf", "heartbeat", "IPaddr2").takes_parameter("cidr-netmask")

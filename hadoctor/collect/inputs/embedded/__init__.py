@@ -14,7 +14,7 @@ from collections.abc import Callable
 from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.foreign import SOURCES
+from hadoctor.collect.inputs.foreign import PROGRAM_SUFFIXES
 from hadoctor.collect.inputs.restore import is_pcs_output
 from hadoctor.source import Source, TooLargeError
 
@@ -114,7 +114,9 @@ def _has_commands(source: Source) -> object:
     writes_conf = b"totem" in data and (b"<<" in data or is_script(source))
     if not (named or writes_conf):
         return False
-    if source.name.lower().endswith(SOURCES) or re.match(rb"\s*<[?!A-Za-z_][\w-]*[\s>]", data):
+    if source.name.lower().endswith(PROGRAM_SUFFIXES) or re.match(
+        rb"\s*<[?!A-Za-z_][\w-]*[\s>]", data
+    ):
         return False
     if data.startswith(b"#!") and re.match(rb".*(?:python|perl|ruby|node)", data):
         return False

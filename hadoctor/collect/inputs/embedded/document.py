@@ -25,7 +25,7 @@ Line = tuple[int, int]
 TRANSIENT_STATE_RULES = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
 """The rules about leftovers and unfinished work. A guide shows such intermediate states on purpose."""
 
-_TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
+_CLUSTER_PROGRAM = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
 _PROMPT = re.compile(
     r"[ \t]*(?:(?:\[[^\]\n]{1,80}\] ?[$#]|[\w.-]{1,40}[@:][\w.@~:/()-]{1,80} ?[$#>])[ \t]*"
     r"|(?:[\w.~/-]{1,40} {0,8})?[$#](?:[ \t]+|(?=pcs |crm ))|[%>] (?=pcs |crm |sudo ))"
@@ -45,7 +45,7 @@ _SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+
 """The signs of a syntax description: `[optional]`, an ellipsis, or `{this|that}`."""
 _PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")
 _KNOWN_COMMAND = re.compile(
-    rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export "
+    rf"{_CLUSTER_PROGRAM}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export "
 )
 _NOT_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
 """A line without a shell prompt that is still input: a prompt of the crm shell, or a `hadoctor:`
@@ -82,7 +82,7 @@ def commands(source: Source) -> tuple[Source, list[Step]]:
 
 def _code_blocks(source: Source) -> list[Block]:
     """Returns the code blocks of a document, using the markup language that its name indicates."""
-    name, text = source.name.lower(), lines(source)
+    name, text = source.name.lower(), split_lines(source)
     find = rst_blocks if name.endswith(".rst") else markdown_blocks
     blocks = (asciidoc_blocks if name.endswith((".adoc", ".asciidoc")) else find)(text)
     return [block for block in blocks if block.pieces]
@@ -177,7 +177,7 @@ def _prompt_lengths(lines: Sequence[str]) -> list[int]:
     """Returns the length of the prompt of each line; 0 if it has none."""
     # A `#` alone may be a root prompt. It begins a comment if the block is a script, or has commands
     # without `#`.
-    comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
+    comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_CLUSTER_PROGRAM})", line) for line in lines)
 
     def length(line: str) -> int:
         prompt = _PROMPT.match(line)
@@ -192,7 +192,7 @@ def _prompt_lengths(lines: Sequence[str]) -> list[int]:
 
 def _is_synopsis(line: str) -> bool:
     """Returns whether a command shows its syntax, as in `pcs resource create <id> <agent> [options]`."""
-    if not re.match(rf"\s*(?:{_TOOL}|crm\()", line):
+    if not re.match(rf"\s*(?:{_CLUSTER_PROGRAM}|crm\()", line):
         return False
     line = re.sub(_QUOTED, "x", line)
     # `<id>` shows the syntax, unless the command also has real values such as `ip=10.0.0.1`.
@@ -227,7 +227,7 @@ def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart 
             return EmbeddedPart(source, CONF)
         balanced = bare.count("{") == bare.count("}")
         return EmbeddedPart(source, CONF, keeps=holds_in_excerpt) if sections and balanced else None
-    if re.search(rf"(?m)^[ \t]*(?:{_TOOL}|crm\()|<<", bare):
+    if re.search(rf"(?m)^[ \t]*(?:{_CLUSTER_PROGRAM}|crm\()|<<", bare):
         return None
     if _STATEMENT.match(bare):
         defines = re.search(r"(?m)^primitive .* (?:params|op|meta) ", bare)
@@ -251,7 +251,7 @@ def _unmarked_commands(source: Source) -> Iterator[Block]:
     for start, end in _logical_lines(source, 0, len(source.data)):
         line = copied_piece(source, start, end).text
         prompt = _PROMPT.match(line)
-        is_command = re.match(rf"[ \t]*{_TOOL}", line[prompt.end() if prompt else 0 :])
+        is_command = re.match(rf"[ \t]*{_CLUSTER_PROGRAM}", line[prompt.end() if prompt else 0 :])
         if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
             yield Block([copied_piece(source, start, end)])
         else:
@@ -262,7 +262,7 @@ def _unmarked_commands(source: Source) -> Iterator[Block]:
 
 def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
     """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""
-    for text, at in comments(source):
+    for text, at in remark_comments(source):
         number = bisect_left(blocks, (at.start, 0))
         # The comment is outside the blocks if the block before it has already ended.
         if number == 0 or blocks[number - 1][1] <= at.start:
@@ -293,7 +293,7 @@ class Block(NamedTuple):
     """The language that the markup names for it, if any."""
 
 
-def lines(source: Source) -> list[Piece]:
+def split_lines(source: Source) -> list[Piece]:
     """Returns the lines of a text as pieces, without the byte order mark of UTF-8."""
     start = 3 if source.data.startswith(b"\xef\xbb\xbf") else 0
     matches = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
@@ -305,9 +305,9 @@ def drop_prefix(line: Piece, width: int) -> Piece:
     return Piece(line.text[width:], line.start + width, line.end)
 
 
-def comments(source: Source) -> Iterator[tuple[str, Span]]:
+def remark_comments(source: Source) -> Iterator[tuple[str, Span]]:
     """Yields the text and the place of each `hadoctor:` comment, in any of the three markup languages."""
-    for line in lines(source) if b"hadoctor:" in source.data else ():
+    for line in split_lines(source) if b"hadoctor:" in source.data else ():
         if match := _REMARK.match(line.text):
             at = source.span(line.start + match.start(1), line.start + len(line.text.rstrip()))
             yield match[1].partition("-->")[0].strip(), at

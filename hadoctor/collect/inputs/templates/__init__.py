@@ -24,7 +24,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
     UNKNOWN,
     Hole,
     Role,
-    covered,
+    cover_placeholders,
     find_placeholders,
     holes,
 )
@@ -54,7 +54,9 @@ _REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-
 """Options that refer to nodes or resources."""
 
 
-def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject | Input | None:
+def subject_of_template(
+    source: Source, kind: str, targets: Targets, read: Read
+) -> Subject | Input | None:
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text."""
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
@@ -69,7 +71,7 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
     )
     readings = []
     # There are at least four readings, even without conditions, so that the stand-in values vary.
-    for number, holds in enumerate(placeholders.choices(blocks, 4) if blocks else ()):
+    for number, holds in enumerate(placeholders.conditions_by_reading(blocks, 4) if blocks else ()):
         values = placeholders.StandIns(number)
         chosen = list(placeholders.selected_blocks(blocks or [], holds, number))
         filled = DerivedSource(source, text.pieces(chosen, values))
@@ -92,12 +94,12 @@ class _TemplateText:
     def __init__(self, source: Source, kind: str) -> None:
         self.source, self.kind = source, kind
         self.tags = list(placeholders.tags(source.text))
-        bare = placeholders.masked(source.text, self.tags)
+        bare = placeholders.cover_control_tags(source.text, self.tags)
         self.control = [tag for tag in self.tags if tag.kind != "value"]
         """The tags that print no value: conditions, loops, comments and the like."""
         self.places = find_placeholders(bare, kind, self.tags)
         """The start and end of each placeholder."""
-        self.mask = covered(bare, self.places)
+        self.mask = cover_placeholders(bare, self.places)
         """The text with placeholders overwritten by UNKNOWN, and control tags by SILENT."""
         self.holes = list(filter(self._counts, holes(self.mask, kind) if self.places else ()))
         # In a finished configuration, what looks like a placeholder may be a real value. One certain
@@ -124,7 +126,7 @@ class _TemplateText:
         if not self.tags or self.source.file is not self.source:
             return False
 
-        return is_rendered(name)
+        return is_rendered_by_salt(name)
 
     def _is_statement(self, tag: placeholders.Tag) -> bool:
         """Returns whether a tag is a statement of a template language. `{% set … %}` selects no lines, but
@@ -163,7 +165,7 @@ class _TemplateText:
         # Where an option takes a number, an address or a keyword, a placeholder cannot be meant literally.
         # In a path it can.
         if hole.role is Role.VALUE:
-            typed = placeholders.values(hole.key, self.kind)
+            typed = placeholders.sample_values(hole.key, self.kind)
             return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
         # Notes and pasted sessions have all kinds of words, so only an invalid id or a variable in a
         # corosync.conf is certain.
@@ -212,7 +214,11 @@ class _TemplateText:
                 yield begins, ends, hole
 
     def _values(self, hole: Hole) -> tuple[str, ...]:
-        return tuple(placeholders.values(hole.key, self.kind)) if hole.role is Role.VALUE else ()
+        return (
+            tuple(placeholders.sample_values(hole.key, self.kind))
+            if hole.role is Role.VALUE
+            else ()
+        )
 
     def _stand_in(
         self, hole: Hole, text: str, rounds: tuple[int, ...], values: placeholders.StandIns
@@ -413,7 +419,7 @@ _MAX_STATES = 100
 _HEAD_SIZE = 65536
 
 
-def is_rendered(path: str) -> bool:
+def is_rendered_by_salt(path: str) -> bool:
     """Returns whether Salt renders a file as a template: a state file next to it or above it contains both
     its name and `template: jinja`."""
     name = os.fsencode(os.path.basename(path))

@@ -82,8 +82,8 @@ def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[i
     places = [(tag.start, tag.end) for tag in all_tags if tag.kind == "value"]
     comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
-    plain = covered(text, places)
-    plain = _QUOTES.sub(_unexpanded, plain) if kind == PCS else plain
+    plain = cover_placeholders(text, places)
+    plain = _QUOTES.sub(_blank_single_quoted, plain) if kind == PCS else plain
     places, starts = [], dict(places)
     for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
         start, end = match.span()
@@ -97,12 +97,12 @@ def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[i
     return places
 
 
-def _unexpanded(quoted: re.Match[str]) -> str:
+def _blank_single_quoted(quoted: re.Match[str]) -> str:
     """Blanks out `$` and backticks in single quotes, where the shell expands nothing."""
     return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
 
 
-def covered(text: str, places: list[tuple[int, int]]) -> str:
+def cover_placeholders(text: str, places: list[tuple[int, int]]) -> str:
     """Returns the text with these places overwritten by UNKNOWN."""
     parts: list[str] = []
     at = 0
@@ -340,7 +340,7 @@ def _classify_tag(code: str) -> tuple[str, str]:
     return "silent", ""
 
 
-def masked(text: str, all_tags: list[Tag]) -> str:
+def cover_control_tags(text: str, all_tags: list[Tag]) -> str:
     """Returns the text with the tags that print nothing overwritten by SILENT. A line that has only such
     tags is overwritten completely."""
     parts: list[str] = []
@@ -425,7 +425,7 @@ def flatten(tree: list[TemplateBlock]) -> Iterator[TemplateBlock]:
         yield from [block] if block.body is None else flatten(block.body)
 
 
-def choices(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
+def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
     """Returns which conditions hold in each reading. There are at least `minimum` readings.
 
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
@@ -516,7 +516,7 @@ _VALUES_BY_TYPE = {
 
 
 @lru_cache(maxsize=1024)
-def values(key: str, kind: str) -> Sequence[str]:
+def sample_values(key: str, kind: str) -> Sequence[str]:
     """Returns plausible values for an option; none if it takes any text."""
     named = next((samples for name, samples in _VALUES_BY_NAME if re.fullmatch(name, key)), ())
     return named or (_corosync_values(key) if kind == CONF else _pacemaker_values(key))

@@ -10,7 +10,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, installed_targets, subjects
+from hadoctor.collect.inputs.snapshot import (
+    CIB,
+    NodeSnapshot,
+    NodeText,
+    installed_targets,
+    subjects,
+)
 from hadoctor.collect.probe.changes import cib, files, logged
 from hadoctor.collect.probe.changes.files import ResourceDependencies
 from hadoctor.collect.probe.world import World
@@ -26,7 +32,7 @@ from hadoctor.facts.node.changes import (
     Origin,
     ProblemKind,
 )
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap, RunningNode
@@ -56,7 +62,7 @@ def find_changes(
     `events` are the events from `logged`, if the logs were read already. `roots` are the places to search
     for changed files. `zone` is the time zone of a bundle, in seconds east of UTC."""
     since, text = node.taken - LOOKBACK_SECONDS, node.texts.get(CIB)
-    stored = text.data if isinstance(text, Text) else b""
+    stored = text.data if isinstance(text, NodeText) else b""
     facts = _cib_facts(node)
     pacemaker = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
     dependencies = ResourceDependencies(world, pacemaker)
@@ -85,7 +91,7 @@ def find_changes(
     relevant = [
         change
         for change in all_changes
-        if change.topic is not ChangeTopic.OTHER or change.of_resources
+        if change.topic is not ChangeTopic.OTHER or change.concerns_resource
     ]
     latest = {*all_changes[-CHANGES_MAX:], *relevant[-CHANGES_MAX:]}
     kept = (
@@ -315,8 +321,14 @@ def _resource_onsets(
     cluster: ClusterState, cib_xml: bytes, events: Sequence[Event]
 ) -> Iterator[Onset]:
     """Yields when each failed or stopped resource failed or stopped."""
-    failed = {plain(failure.resource) for failure in (*cluster.failures, *cluster.unfit)}
-    stopped = {plain(resource.id) for resource in cluster.resources if not resource.active}
+    failed = {
+        without_instance_number(failure.resource) for failure in (*cluster.failures, *cluster.unfit)
+    }
+    stopped = {
+        without_instance_number(resource.id)
+        for resource in cluster.resources
+        if not resource.active
+    }
     failures: dict[str, list[float]] = {}
     stops: dict[str, list[float]] = {}
     for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib_xml):
@@ -327,9 +339,9 @@ def _resource_onsets(
             # `…_last_failure_0` also records a probe that found the resource running (0) or promoted (8),
             # which is no failure.
             if suffix == "failure_0" and attributes.get("rc-code") not in ("0", "8"):
-                failures.setdefault(plain(name), []).append(float(time))
+                failures.setdefault(without_instance_number(name), []).append(float(time))
             elif attributes.get("operation") == "stop":
-                stops.setdefault(plain(name), []).append(float(time))
+                stops.setdefault(without_instance_number(name), []).append(float(time))
     for name in sorted((failed & failures.keys()) | ((stopped - failed) & stops.keys())):
         resource_events = [event for event in events if event.values.get("resource") == name]
         began = (

@@ -55,7 +55,7 @@ class CibVersion(NamedTuple):
     time: float
     number: tuple[int, int]
     cib: Element
-    of_scheduler: bool
+    is_scheduler_input: bool
 
 
 def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> Iterator[Change]:
@@ -77,7 +77,7 @@ def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> 
         author = "" if by_daemon else _describe_author(after)
         # A node has inputs only from the periods in which it was the designated controller, so versions may
         # be missing between two of them. The author is then only that of the last change.
-        gap = before.of_scheduler and number != (before.number[0], before.number[1] + 1)
+        gap = before.is_scheduler_input and number != (before.number[0], before.number[1] + 1)
         text = f"the CIB was changed{', last' if gap and author else ''}{author}"
         version = f"{number[0]}.{number[1]}"
         yield Change(
@@ -216,7 +216,7 @@ def setting_origins(
     if versions[-1].number != version_number(current):
         versions = [
             *versions,
-            CibVersion(now, version_number(current), current, of_scheduler=False),
+            CibVersion(now, version_number(current), current, is_scheduler_input=False),
         ]
     latest = _temporary_settings(versions[-1].cib)
     pending = {

@@ -136,7 +136,7 @@ def file_changes(
     # Changes that concern a topic or a resource come first, then the latest, as only the first get a diff.
     kept.sort(
         key=lambda change: (
-            change.topic is ChangeTopic.OTHER and not change.of_resources,
+            change.topic is ChangeTopic.OTHER and not change.concerns_resource,
             -change.time,
         )
     )

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 
-from hadoctor.facts.node.cluster import plain
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.finding import Finding
 from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
@@ -259,7 +259,9 @@ def running_nodes(
     """Returns the nodes where any part of the resource runs."""
     names = {member.id for member in resources.with_descendants(resource)}
     states = (
-        instance for instance in draft.simulation.state().resources if plain(instance.id) in names
+        instance
+        for instance in draft.simulation.state().resources
+        if without_instance_number(instance.id) in names
     )
     wanted = (state for state in states if not promoted or is_promoted(state.role))
     return sorted({node for state in wanted for node in state.nodes})

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
-from hadoctor.facts.node.cluster import plain
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.cib.text import render
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -103,7 +103,11 @@ class SimulatedStatus:
         histories = (
             history for state in self._nodes(node) for history in state.iter("lrm_resource")
         )
-        return (history for history in histories if plain(history.get("id", "")) in names)
+        return (
+            history
+            for history in histories
+            if without_instance_number(history.get("id", "")) in names
+        )
 
     def started(self) -> set[str]:
         """Returns the resources whose history has more than probes and monitors."""
@@ -113,7 +117,7 @@ class SimulatedStatus:
             for history in histories
             if any(op.get("operation") != "monitor" for op in history)
         )
-        return {plain(history.get("id", "")) for history in active}
+        return {without_instance_number(history.get("id", "")) for history in active}
 
     def remove_secure_digests(self, names: Collection[str]) -> None:
         """Makes the scheduler notice changed passwords, by removing `op-secure-digest`.
@@ -126,7 +130,7 @@ class SimulatedStatus:
         """Records the parameters that need a restart, so that a change of any other is a reload."""
         by_name = {resource.id: resource for resource in resources}
         for history in self._histories(by_name, node):
-            resource = by_name[plain(history.get("id", ""))]
+            resource = by_name[without_instance_number(history.get("id", ""))]
             recorded = (op.get("op-force-restart") for op in history)
             names = next(filter(None, recorded), None) or _restart_parameters(resource)
             for op in history if names else ():
@@ -145,7 +149,7 @@ class SimulatedStatus:
         crm_simulate leaves a former agent there, and would restart the resource forever."""
         agents = {resource.id: resource.agent for resource in resources if resource.agent}
         for history in self._histories(agents):
-            agent = agents[plain(history.get("id", ""))]
+            agent = agents[without_instance_number(history.get("id", ""))]
             attributes = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
             history.attrib.pop("provider", None)
             history.attrib |= {key: value for key, value in attributes.items() if value}
@@ -157,7 +161,10 @@ class SimulatedStatus:
         resource."""
         remove_attributes(
             transient_sets(self._nodes(node)),
-            lambda name: (match := _FAILURE_ATTRIBUTE.match(name)) and plain(match[1]) in names,
+            lambda name: (
+                (match := _FAILURE_ATTRIBUTE.match(name))
+                and without_instance_number(match[1]) in names
+            ),
         )
         state_known = True
         for history in self._histories(names, node):

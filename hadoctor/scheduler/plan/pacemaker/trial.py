@@ -8,7 +8,7 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
 
-from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model import versions
 from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker import relations, values
@@ -305,9 +305,9 @@ def simulate_reaction(
         if number + 1 < transitions:
             status = status.after(scheduler.run(cib).cib)
             for resource, node in planned.cleared:
-                status.clean_up({plain(resource)}, node)
+                status.clean_up({without_instance_number(resource)}, node)
             started = {
-                plain(action.resource)
+                without_instance_number(action.resource)
                 for action in planned.actions
                 if action.kind in _STARTING_KINDS
             }
@@ -359,15 +359,18 @@ def _score_new_promotables(
     )
     names = {resource.id for resource in previous if resource and resource.promotable is False}
     for instance in scheduler.run(status.cib(old)).state.resources if names else ():
-        for node in instance.nodes if plain(instance.id) in names else ():
-            yield from _assume_promotion_score(status, plain(instance.id), node)
+        for node in instance.nodes if without_instance_number(instance.id) in names else ():
+            yield from _assume_promotion_score(status, without_instance_number(instance.id), node)
 
 
 def _assume_promotion_score(status: SimulatedStatus, name: str, node: str) -> Iterator[str]:
     """Sets a promotion score unless the node has one, and yields that assumption."""
     if status.attribute(node, f"master-{name}") is None:
         status.set_attribute(node, f"master-{name}", NEW_PROMOTION_SCORE)
-        yield f"the agent of '{plain(name)}' lets each new copy be promoted, and prefers none"
+        yield (
+            f"the agent of '{without_instance_number(name)}' lets each new"
+            " copy be promoted, and prefers none"
+        )
 
 
 def _imitate_agents(
@@ -384,7 +387,7 @@ def _imitate_agents(
         if kind in (ActionKind.STOP, ActionKind.MOVE, ActionKind.RESTART) and name in old_pings:
             status.set_attribute(node, old_pings[name], None)
     for kind, name, node, destination in actions:
-        resource = new.resources.get(plain(name))
+        resource = new.resources.get(without_instance_number(name))
         if resource is None:
             continue
         if kind in _STARTING_KINDS:
@@ -478,7 +481,7 @@ def describe_dependencies(
 
 
 def _lineage(name: str, pacemaker: Pacemaker) -> tuple[Resource, ...]:
-    resource = pacemaker.resources.get(plain(name))
+    resource = pacemaker.resources.get(without_instance_number(name))
     return resource.lineage if resource else ()
 
 

@@ -27,8 +27,8 @@ from hadoctor.scheduler.status import (
     transient_sets,
 )
 from hadoctor.scheduler.why.answer import (
-    Fact,
-    FactKind,
+    Factor,
+    FactorKind,
     RemedyStep,
     describe_placement,
     is_available,
@@ -116,7 +116,7 @@ class Obstacle:
     """Something in the CIB that may defeat a goal. It can remove itself from a copy of the CIB, describe
     itself, and propose remedies."""
 
-    kind: FactKind
+    kind: FactorKind
     resources: tuple[str, ...] = ()
     """The resources that the obstacle is about; empty if it can affect all."""
     node = ""
@@ -129,7 +129,7 @@ class Obstacle:
         """Edits the draft so that the obstacle no longer applies."""
         raise NotImplementedError
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         """Returns the obstacle as a factor of a reason, with its description."""
         raise NotImplementedError
 
@@ -139,10 +139,10 @@ class Obstacle:
         Each comes as a list of variants, e.g. one for each node. The first variant that works is shown."""
         raise NotImplementedError
 
-    def _fact(
+    def _factor(
         self, text: str, at: Span | None = None, id_: str = "", details: Sequence[str] = ()
-    ) -> Fact:
-        return Fact(self.kind, text, at, self.resources, self.node, id_, tuple(details))
+    ) -> Factor:
+        return Factor(self.kind, text, at, self.resources, self.node, id_, tuple(details))
 
     def _lifting_option(self, text: str, *commands: Command) -> list[RemedyOption]:
         """Returns the single variant of a remedy whose commands have the same effect as `lift`."""

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cluster import EXIT_CODE_NAMES, plain
+from hadoctor.facts.node.cluster import EXIT_CODE_NAMES, without_instance_number
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.graph import TransitionOutcome
-from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 
 _FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#]+)(?:#.*)?")
@@ -36,16 +36,26 @@ _FATAL_EXIT_CODE = "6"
 def history_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     for node in cluster.outcome.state.nodes:
         entries = _history_entries(cluster.cib, node.name)
-        failed = [plain(entry.get("id", "")) for entry in entries if any(map(_has_failed, entry))]
+        failed = [
+            without_instance_number(entry.get("id", ""))
+            for entry in entries
+            if any(map(_has_failed, entry))
+        ]
         counts = (_FAILURE_ATTRIBUTE.fullmatch(name) for name in cluster.attributes[node.name])
-        failed += [plain(count[2]) for count in counts if count and count[1] == "fail-count"]
+        failed += [
+            without_instance_number(count[2])
+            for count in counts
+            if count and count[1] == "fail-count"
+        ]
         for id_ in dict.fromkeys(failed):
             if resource := _configured_resource(cluster.pacemaker, id_):
                 yield ResourceFailure(cluster, resource, id_, node.name, goal)
         for entry in entries:
             locked = entry.get("shutdown-lock", "0") != "0"
             if locked and (
-                resource := _configured_resource(cluster.pacemaker, plain(entry.get("id", "")))
+                resource := _configured_resource(
+                    cluster.pacemaker, without_instance_number(entry.get("id", ""))
+                )
             ):
                 yield ShutdownLock(cluster, resource, node.name)
     for resource in cluster.pacemaker.primitives:
@@ -90,7 +100,7 @@ def _configured_resource(pacemaker: Pacemaker, id_: str) -> Resource | None:
 class ResourceFailure(Obstacle):
     """A failure or a fail count of a resource on a node."""
 
-    kind = FactKind.FAILURE
+    kind = FactorKind.FAILURE
 
     def __init__(
         self, cluster: ClusterView, resource: Resource, id_: str, node: str, goal: Goal
@@ -103,13 +113,13 @@ class ResourceFailure(Obstacle):
         return [
             entry
             for entry in _history_entries(draft, self.node)
-            if plain(entry.get("id", "")) == self.id
+            if without_instance_number(entry.get("id", "")) == self.id
         ]
 
     def _is_failure_attribute(self, name: str) -> bool:
         """Returns whether a node attribute is a fail count or last failure of this resource."""
         counted = _FAILURE_ATTRIBUTE.fullmatch(name)
-        return counted is not None and plain(counted[2]) == self.id
+        return counted is not None and without_instance_number(counted[2]) == self.id
 
     def lift(self, draft: CibDraft) -> None:
         """Removes the failures as a cleanup does.
@@ -117,7 +127,9 @@ class ResourceFailure(Obstacle):
         If the resource has recovered, the probe after a cleanup would find it running, so its successful
         operations are kept. Otherwise its whole history on the node is removed."""
         recovered = self.goal.aim is Aim.UNDISTURBED or any(
-            plain(resource.id) == self.id and self.node in resource.nodes and not resource.failed
+            without_instance_number(resource.id) == self.id
+            and self.node in resource.nodes
+            and not resource.failed
             for resource in self.cluster.outcome.state.resources
         )
         for entry in self._resource_entries(draft):
@@ -126,7 +138,7 @@ class ResourceFailure(Obstacle):
                 parent[:] = [child for child in parent if child is not entry]
         draft.remove_attributes(self.node, self._is_failure_attribute)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         failures = [
             op
             for entry in self._resource_entries(self.cluster.cib)
@@ -176,7 +188,7 @@ class ResourceFailure(Obstacle):
                 f"its fail count of {count} has reached migration-threshold={limit.value}"
             )
             at = limit.span
-        return self._fact(text, at, details=details)
+        return self._factor(text, at, details=details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name = self.id if self.resource.kind == "primitive" else self.resource.id
@@ -187,7 +199,7 @@ class ResourceFailure(Obstacle):
 class ShutdownLock(Obstacle):
     """A resource that `shutdown-lock` ties to a node that was shut down."""
 
-    kind = FactKind.LOCK
+    kind = FactorKind.LOCK
 
     def __init__(self, cluster: ClusterView, resource: Resource, node: str) -> None:
         super().__init__(cluster)
@@ -195,15 +207,15 @@ class ShutdownLock(Obstacle):
 
     def lift(self, draft: CibDraft) -> None:
         for entry in _history_entries(draft, self.node):
-            if plain(entry.get("id", "")) in self.resources:
+            if without_instance_number(entry.get("id", "")) in self.resources:
                 entry.attrib.pop("shutdown-lock", None)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         setting = self.cluster.pacemaker.property("shutdown-lock")
         text = (
             f"'{self.resources[0]}' is locked to {self.node}, which was shut down (shutdown-lock)"
         )
-        return self._fact(text, setting.span if setting else None, "shutdown-lock")
+        return self._factor(text, setting.span if setting else None, "shutdown-lock")
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         command = sh("crm_resource --refresh --resource {} --node {}", self.resources, self.node)
@@ -211,7 +223,11 @@ class ShutdownLock(Obstacle):
 
 
 def _active_nodes(resource: Resource, outcome: TransitionOutcome) -> list[str]:
-    states = (instance for instance in outcome.state.resources if plain(instance.id) == resource.id)
+    states = (
+        instance
+        for instance in outcome.state.resources
+        if without_instance_number(instance.id) == resource.id
+    )
     return list(dict.fromkeys(node for state in states for node in state.nodes))
 
 
@@ -231,7 +247,7 @@ def _promotion_score(cluster: ClusterView, resource: Resource, node: str) -> str
         value
         for attributes in attribute_maps
         for name, value in attributes.items()
-        if plain(name) == f"master-{resource.id}"
+        if without_instance_number(name) == f"master-{resource.id}"
     )
     return next(scores, None)
 
@@ -242,9 +258,13 @@ def _set_score(
     """Sets the promotion score on a node, also for the instances of a unique clone, which have their own
     attributes."""
     names = (
-        instance.id for instance in outcome.state.resources if plain(instance.id) == resource.id
+        instance.id
+        for instance in outcome.state.resources
+        if without_instance_number(instance.id) == resource.id
     )
-    draft.remove_attributes(node, lambda name: plain(name) == f"master-{resource.id}")
+    draft.remove_attributes(
+        node, lambda name: without_instance_number(name) == f"master-{resource.id}"
+    )
     for name in dict.fromkeys((resource.id, *names)):
         draft.set_attribute(node, f"master-{name}", str(score))
 
@@ -273,7 +293,7 @@ class LowPromotionScore(Obstacle):
     """A promotion score that is missing or too low. `wanted` says whether the goal is a promotion on this
     node."""
 
-    kind = FactKind.PROMOTION_SCORE
+    kind = FactorKind.PROMOTION_SCORE
 
     def __init__(
         self, cluster: ClusterView, resource: Resource, node: str, *, wanted: bool
@@ -301,7 +321,7 @@ class LowPromotionScore(Obstacle):
         for node in {self.node, self.instance_node}:
             _set_score(draft, self.cluster.outcome, self.resource, node, score)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         id_, score = (
             self.resource.id,
             _promotion_score(self.cluster, self.resource, self.instance_node),
@@ -314,7 +334,7 @@ class LowPromotionScore(Obstacle):
             if other_score > max(own_score, 0)
         ]
         details = [f"its agent sets the node attribute master-{id_}", *higher * self.wanted]
-        return self._fact(
+        return self._factor(
             f"'{id_}' has {score_text} on {self.node}", id_=f"master-{id_}", details=details
         )
 

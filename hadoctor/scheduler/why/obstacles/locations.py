@@ -12,7 +12,7 @@ from hadoctor.model.pacemaker.placement import ping_resources
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal, RemedyStep, nodes_of
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal, RemedyStep, nodes_of
 from hadoctor.scheduler.why.obstacles import (
     CibDraft,
     ClusterView,
@@ -91,15 +91,17 @@ class LocationObstacle(Obstacle):
         self.location, self.goal = location, goal
         self.resources, self.node = _resource_ids(cluster, location), location.node or ""
         self.kind = (
-            FactKind.BAN if _is_ban(location) or _is_exclusive(location) else FactKind.PREFERENCE
+            FactorKind.BAN
+            if _is_ban(location) or _is_exclusive(location)
+            else FactorKind.PREFERENCE
         )
         if location.id.startswith(LEFTOVER_PREFIXES):
-            self.kind = FactKind.LEFTOVER
+            self.kind = FactorKind.LEFTOVER
 
     def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.location.id)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         location = self.location
         names = [member.name for member in location.members()]
         subject = quoted(names) if names else f"resources that match '{location.pattern}'"
@@ -129,15 +131,15 @@ class LocationObstacle(Obstacle):
             text = (
                 f"gives {subject} the score {'INFINITY' if score >= INFINITY else score} on {nodes}"
             )
-        details = ["it is left over from a move or ban"] * (self.kind is FactKind.LEFTOVER)
+        details = ["it is left over from a move or ban"] * (self.kind is FactorKind.LEFTOVER)
         details += describe_attributes(self.cluster, relevant_rules)
-        return self._fact(f"location '{location.id}' {text}", location.span, location.id, details)
+        return self._factor(f"location '{location.id}' {text}", location.span, location.id, details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         cluster, location = self.cluster, self.location
-        if self.kind is FactKind.PREFERENCE and self.goal.resource:
+        if self.kind is FactorKind.PREFERENCE and self.goal.resource:
             yield move_options(cluster, self.goal)
-        if self.kind is FactKind.BAN:
+        if self.kind is FactorKind.BAN:
             banning = [
                 rule
                 for rule, score in zip(location.rules, _scores(location), strict=False)
@@ -161,7 +163,7 @@ class LocationObstacle(Obstacle):
 class OptIn(Obstacle):
     """A resource in an opt-in cluster, which may only run where a location allows it."""
 
-    kind = FactKind.OPT_IN
+    kind = FactorKind.OPT_IN
 
     def __init__(self, cluster: ClusterView, resource: Resource, goal: Goal) -> None:
         super().__init__(cluster)
@@ -175,7 +177,7 @@ class OptIn(Obstacle):
         for node in nodes:
             draft.add_location(self.resource.id, node, "0")
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         cluster, id_ = self.cluster, self.resource.id
         ids = {member.id for member in self.resource.walk()}
         allowing = [
@@ -200,7 +202,7 @@ class OptIn(Obstacle):
             text = f"'{id_}' may only run on {listed(nodes)}"
         setting = cluster.pacemaker.property("symmetric-cluster")
         text += " (opt-in cluster: symmetric-cluster=false)"
-        return self._fact(text, setting.span if setting else None, "symmetric-cluster", details)
+        return self._factor(text, setting.span if setting else None, "symmetric-cluster", details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         nodes = self.cluster.candidates(self.goal.node)
@@ -221,7 +223,7 @@ class NoPreference(Obstacle):
     """The lack of a preference for the goal's node. Among equal nodes, the scheduler takes the one with the
     least load."""
 
-    kind = FactKind.NO_PREFERENCE
+    kind = FactorKind.NO_PREFERENCE
 
     def __init__(self, cluster: ClusterView, goal: Goal) -> None:
         super().__init__(cluster)
@@ -233,8 +235,8 @@ class NoPreference(Obstacle):
             top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else ""
         )
 
-    def fact(self) -> Fact:
-        return self._fact(
+    def fact(self) -> Factor:
+        return self._factor(
             f"'{self.goal.resource}' does not prefer {self.node} to the other nodes",
             details=["among equal nodes, the scheduler spreads the load"],
         )

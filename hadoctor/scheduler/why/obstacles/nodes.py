@@ -13,7 +13,7 @@ from hadoctor.model.pacemaker.placement import ping_resources
 from hadoctor.model.pacemaker.settings import AttributeSets
 from hadoctor.phrase import listed
 from hadoctor.scheduler.start import full_ping_score
-from hadoctor.scheduler.why.answer import Fact, FactKind, RemedyStep
+from hadoctor.scheduler.why.answer import Factor, FactorKind, RemedyStep
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 
 UNLIMITED_CAPACITY = 10**9
@@ -28,7 +28,7 @@ def node_obstacles(cluster: ClusterView, related: Sequence[str]) -> Iterator[Obs
         yield NoQuorum(cluster)
     for node in cluster.hosts.values():
         attributes = cluster.attributes[node.name]
-        for kind in (FactKind.STANDBY, FactKind.MAINTENANCE):
+        for kind in (FactorKind.STANDBY, FactorKind.MAINTENANCE):
             if values.boolean(attributes.get(kind.name.lower(), "")):
                 yield StandbyOrMaintenance(cluster, node.name, kind)
         is_absent = node.type != "remote" and (node.pending or not node.online)
@@ -92,7 +92,7 @@ class _UnavailableNode(Obstacle):
 class StandbyOrMaintenance(_UnavailableNode):
     """A node in standby or maintenance."""
 
-    def __init__(self, cluster: ClusterView, node: str, kind: FactKind) -> None:
+    def __init__(self, cluster: ClusterView, node: str, kind: FactorKind) -> None:
         super().__init__(cluster)
         self.node, self.kind, self.name = node, kind, kind.name.lower()
 
@@ -100,20 +100,20 @@ class StandbyOrMaintenance(_UnavailableNode):
         draft.remove_attributes(self.node, self.name.__eq__)
         self._set_ping_attributes(draft)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         at = self.cluster.permanent_span(self.node, self.name)
         until = (
             " until its Pacemaker restarts"
             if self.cluster.has_transient(self.node, self.name)
             else ""
         )
-        return self._fact(f"{self.node} is in {self.name}{'' if at else until}", at, self.name)
+        return self._factor(f"{self.node} is in {self.name}{'' if at else until}", at, self.name)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         shell, commands = self.cluster.shell, []
         if self.cluster.permanent_span(self.node, self.name):
             commands.append(
-                (shell.online if self.kind is FactKind.STANDBY else shell.ready)(self.node)
+                (shell.online if self.kind is FactorKind.STANDBY else shell.ready)(self.node)
             )
         if self.cluster.has_transient(self.node, self.name):
             commands.append(shell.end_transient(self.node, self.name))
@@ -124,7 +124,7 @@ class StandbyOrMaintenance(_UnavailableNode):
 class AbsentNode(_UnavailableNode):
     """A node that is offline, unclean, joining or leaving."""
 
-    kind = FactKind.ABSENT
+    kind = FactorKind.ABSENT
 
     def __init__(self, cluster: ClusterView, state: NodeState) -> None:
         super().__init__(cluster)
@@ -141,7 +141,7 @@ class AbsentNode(_UnavailableNode):
             draft.remove_attributes(self.node, lambda name: name.startswith("fail-count-"))
         self._set_ping_attributes(draft)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         state, element = self.state, self.cluster.cib.state(self.node)
         member = element.get("in_ccm", "false") not in ("false", "0")
         details = []
@@ -159,7 +159,7 @@ class AbsentNode(_UnavailableNode):
             text = "is offline"
         if member and element.get("crmd") in ("offline", "0"):
             details.append("its corosync is a member, but its Pacemaker does not run")
-        return self._fact(f"{self.node} {text}", details=details)
+        return self._factor(f"{self.node} {text}", details=details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         diagnose = sh("hadoctor diagnose --on {}", self.node)
@@ -179,7 +179,7 @@ class AbsentNode(_UnavailableNode):
 class UnhealthyNode(Obstacle):
     """A node whose health attributes report a problem."""
 
-    kind = FactKind.HEALTH
+    kind = FactorKind.HEALTH
 
     def __init__(self, cluster: ClusterView, node: str) -> None:
         super().__init__(cluster)
@@ -188,12 +188,12 @@ class UnhealthyNode(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.remove_attributes(self.node, self.symptoms.__contains__)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         symptoms = listed(f"{name} is {value}" for name, value in self.symptoms.items())
         strategy = _non_default_property(self.cluster, "node-health-strategy", "none")
         first_name = next(iter(self.symptoms))
         at = self.cluster.permanent_span(self.node, first_name)
-        return self._fact(f"{self.node} is unhealthy: {symptoms} ({strategy})", at, first_name)
+        return self._factor(f"{self.node} is unhealthy: {symptoms} ({strategy})", at, first_name)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         shell, node = self.cluster.shell, self.node
@@ -210,16 +210,16 @@ class UnhealthyNode(Obstacle):
 class NoQuorum(Obstacle):
     """A partition without quorum."""
 
-    kind = FactKind.QUORUM
+    kind = FactorKind.QUORUM
 
     def lift(self, draft: CibDraft) -> None:
         draft.root.set("have-quorum", "1")
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         policy = self.cluster.pacemaker.property("no-quorum-policy")
         hosts = self.cluster.hosts.values()
         offline = [host.name for host in hosts if host.type == "member" and not host.online]
-        return self._fact(
+        return self._factor(
             f"the cluster has no quorum (no-quorum-policy={policy.value if policy else 'stop'})",
             policy.span if policy else None,
             details=[f"missing: {listed(offline)}"] if offline else [],
@@ -242,7 +242,7 @@ class LowCapacity(Obstacle):
     reason long and the search slow. `related` are the resources that the question is about, the closest
     first."""
 
-    kind = FactKind.CAPACITY
+    kind = FactorKind.CAPACITY
 
     def __init__(self, cluster: ClusterView, node: str, related: Sequence[str]) -> None:
         super().__init__(cluster)
@@ -292,7 +292,7 @@ class LowCapacity(Obstacle):
         )
         return capacity, using, closest
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         capacity, using, waiting = self._usage()
         offered, used = (
             _amounts(capacity) if capacity else Counter[str](),
@@ -314,7 +314,7 @@ class LowCapacity(Obstacle):
         setting = capacity.get(scarce[0]) if capacity and scarce else None
         strategy = _non_default_property(self.cluster, "placement-strategy", "default")
         text = f"{self.node} has too little free capacity for the utilization ({strategy})"
-        return self._fact(text, setting.span if setting else None, details=details)
+        return self._factor(text, setting.span if setting else None, details=details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         capacity, using, waiting = self._usage()

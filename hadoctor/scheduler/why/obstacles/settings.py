@@ -22,7 +22,7 @@ from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.settings import AttributeSets, Setting
 from hadoctor.phrase import quoted
-from hadoctor.scheduler.why.answer import Fact, FactKind, Goal, nodes_of
+from hadoctor.scheduler.why.answer import Factor, FactorKind, Goal, nodes_of
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.locations import move_options
 
@@ -123,7 +123,7 @@ def _format_setting(setting: Setting) -> str:
 class MetaObstacle(Obstacle):
     """A meta attribute that restricts a resource. `value` is the value that lifts the restriction."""
 
-    kind = FactKind.SETTING
+    kind = FactorKind.SETTING
 
     def __init__(
         self, cluster: ClusterView, resource: Resource, setting: Setting, value: str
@@ -135,14 +135,14 @@ class MetaObstacle(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.set_meta(self.resource.id, self.setting.name, self.value)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         resource, setting = self.resource, self.setting
         text = f"'{resource.id}' has {_format_setting(setting)}"
         if setting.set in self.cluster.pacemaker.rsc_defaults.sets:
             text = f"'{resource.id}' inherits {_format_setting(setting)} from rsc_defaults"
         elif resource.template and setting.set in resource.template.children:
             text += f" from template '{resource.template.id}'"
-        return self._fact(text, setting.span, setting.name)
+        return self._factor(text, setting.span, setting.name)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         resource, setting, value = self.resource, self.setting, self.value
@@ -171,7 +171,7 @@ class MetaObstacle(Obstacle):
 class Stickiness(Obstacle):
     """The stickiness that keeps a resource on the nodes where it runs."""
 
-    kind = FactKind.STICKINESS
+    kind = FactorKind.STICKINESS
 
     def __init__(self, cluster: ClusterView, resource: Resource, goal: Goal) -> None:
         super().__init__(cluster)
@@ -182,14 +182,14 @@ class Stickiness(Obstacle):
         for member in self.resource.walk():
             draft.set_meta(member.id, STICKINESS, "0")
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         resource = self.resource
         setting = next(filter(None, (member.meta(STICKINESS) for member in resource.walk())), None)
         nodes = nodes_of(resource, self.cluster.outcome.now)
         text = f"'{resource.id}' stays {'where it runs' if nodes[1:] else f'on {nodes[0]}'}"
         if setting is None:
-            return self._fact(f"{text} ({STICKINESS})", id_=STICKINESS)
-        return self._fact(f"{text} ({_format_setting(setting)})", setting.span, STICKINESS)
+            return self._factor(f"{text} ({STICKINESS})", id_=STICKINESS)
+        return self._factor(f"{text} ({_format_setting(setting)})", setting.span, STICKINESS)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         yield move_options(self.cluster, self.goal)
@@ -198,7 +198,7 @@ class Stickiness(Obstacle):
 class PropertyObstacle(Obstacle):
     """A cluster property that restricts all resources. `value` is the value that lifts the restriction."""
 
-    kind = FactKind.PROPERTY
+    kind = FactorKind.PROPERTY
 
     def __init__(self, cluster: ClusterView, setting: Setting, value: str) -> None:
         super().__init__(cluster)
@@ -207,9 +207,11 @@ class PropertyObstacle(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.set_property(self.setting.name, self.value)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         setting = self.setting
-        return self._fact(f"the cluster has {_format_setting(setting)}", setting.span, setting.name)
+        return self._factor(
+            f"the cluster has {_format_setting(setting)}", setting.span, setting.name
+        )
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name, properties = self.setting.name, self.cluster.pacemaker.properties
@@ -228,17 +230,17 @@ class PropertyObstacle(Obstacle):
 class NoFenceDevice(Obstacle):
     """The lack of any fence device while fencing is enabled."""
 
-    kind = FactKind.NO_FENCE_DEVICE
+    kind = FactorKind.NO_FENCE_DEVICE
 
     def lift(self, draft: CibDraft) -> None:
         device = {"class": "stonith", "type": "fence_dummy"}
         draft.add(draft.section("configuration/resources"), "primitive", device)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         switch = self.cluster.pacemaker.fencing_enabled_setting
         how = f"{switch.name}={switch.value}" if switch else "stonith-enabled is true by default"
         text = f"fencing is enabled ({how}), but there is no fence device"
-        return self._fact(text, switch.span if switch else None)
+        return self._factor(text, switch.span if switch else None)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         example = self.cluster.shell.new_fence_device(next(iter(self.cluster.hosts), "NODE"))
@@ -249,7 +251,11 @@ class NoFenceDevice(Obstacle):
 
 # Orders, colocations and tickets.
 
-_KINDS = {Order: FactKind.ORDER, Colocation: FactKind.COLOCATION, Ticket: FactKind.NEEDS_TICKET}
+_KINDS = {
+    Order: FactorKind.ORDER,
+    Colocation: FactorKind.COLOCATION,
+    Ticket: FactorKind.NEEDS_TICKET,
+}
 _ACTION_PREDICATES = {
     "start": "starts",
     "stop": "stops",
@@ -301,14 +307,14 @@ class Dependency(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.constraint.id)
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         constraint = self.constraint
         name = f"{self.noun} '{constraint.id}'"
-        if self.kind is FactKind.COLOCATION and abs(constraint.score or 0) < INFINITY:
+        if self.kind is FactorKind.COLOCATION and abs(constraint.score or 0) < INFINITY:
             name += f" (score {constraint.score or 0})"
         if attribute := constraint.element.get("node-attribute"):
             name += f" (by the node attribute '{attribute}')"
-        return self._fact(f"{name}: {self._clause()}", constraint.span, constraint.id)
+        return self._factor(f"{name}: {self._clause()}", constraint.span, constraint.id)
 
     def _clause(self) -> str:
         constraint, describe = self.constraint, self.cluster.describe_resource
@@ -343,7 +349,7 @@ class Dependency(Obstacle):
 class UnavailableTicket(Obstacle):
     """A ticket that is not granted, or is in standby."""
 
-    kind = FactKind.TICKET
+    kind = FactorKind.TICKET
 
     def __init__(self, cluster: ClusterView, ticket: str, *, granted: bool, standby: bool) -> None:
         super().__init__(cluster)
@@ -352,9 +358,9 @@ class UnavailableTicket(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         _ticket_state(draft, self.ticket).attrib.update(granted="true", standby="false")
 
-    def fact(self) -> Fact:
+    def fact(self) -> Factor:
         state = "is in standby" if self.granted else "is not granted to this site"
-        return self._fact(f"ticket '{self.ticket}' {state}", id_=self.ticket)
+        return self._factor(f"ticket '{self.ticket}' {state}", id_=self.ticket)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         commands = [sh("crm_ticket --ticket {} --activate", self.ticket)] * self.standby
