@@ -46,8 +46,8 @@ READERS = frozenset(
 DATA = {
     "done.why == OVER": "a drill ends with this very value",
     "found.message == match[1]": "the number of a message of totem",
-    "slot.message in TO_FENCE": "what a node finds on a disk of SBD",
-    "slot.message not in LEFT": "the same",
+    "slot.message in FENCING_MESSAGES": "what a node finds on a disk of SBD",
+    "slot.message not in CLEAN_STOP_MESSAGES": "the same",
     "NOT_EXECUTED in failure.reason": "Pacemaker's words, not ours",
     "loss.reason.split()": "the same",
 }
