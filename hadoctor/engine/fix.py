@@ -289,7 +289,7 @@ def _edits(findings: list[Reported]) -> list[Edit]:
 
 
 def new_errors(before: Report, after: Report) -> set[str]:
-    """Returns the codes of new errors, and of findings that did not block before."""
+    """Returns the codes of new errors, and of findings that block now but did not before."""
 
     def errors(report: Report) -> Counter[str]:
         return Counter(

@@ -101,4 +101,4 @@ def compared(
 
 
 varying = compared(whole=VARYING)
-"""The decorator for a record with nothing to compare."""
+"""The decorator for a record whose differences between nodes or days mean nothing, and are not reported."""

@@ -132,7 +132,7 @@ def _comparable_value(entry: Entry | None) -> object:
 
 class _Comparison:
     """Compares an old and a new corosync.conf. `pairs` maps the old nodes to the new ones, `links` has the
-    links of both files, and `knet` says whether both use knet."""
+    links that both files have, and `knet` says whether both use knet."""
 
     def __init__(self, old: Corosync, new: Corosync) -> None:
         self.old, self.new = old, new

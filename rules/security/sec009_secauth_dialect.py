@@ -55,10 +55,11 @@ OFF_WORDS = ("no", "off", "0", "false", "disabled", "none", "")
 @rule("SEC009", severity=Severity.ERROR, reach=Reach.PLACES)
 def secauth_dialect(corosync: Corosync) -> Findings:
     secauth = corosync.entry("totem.secauth")
-    # If both cipher and hash are set, secauth has no effect. SEC013 covers newer releases.
+    # If both cipher and hash are set, secauth has no effect.
     crypto_entries = [corosync.entry(f"totem.crypto_{key}") for key in ("cipher", "hash")]
     if secauth is None or secauth.text in ("on", "off") or all(crypto_entries):
         return
+    # SEC013 covers newer releases.
     if corosync.target.since("3.1.11") or not corosync.crypto.known:
         return
     is_v2 = corosync.target.before("3.0")

@@ -214,8 +214,8 @@ def _build_node_log(
 def _covered_ranges(origin: str, marks: Iterable[tuple[str, float]]) -> list[CoveredPeriod]:
     """Returns the time ranges in which a log has lines without a long silence.
 
-    `marks` has the kind and the time of each line with which the scanner has marked the start (`FIRST`) or
-    the end (`LAST`) of such a range."""
+    `marks` has the kind and the time of each line with which the scanner has marked the start or the end
+    of such a range."""
     ranges: list[CoveredPeriod] = []
     for kind, time in marks:
         if ranges and (
@@ -254,7 +254,7 @@ class ScannedLine(NamedTuple):
     """A line that the scanner has kept."""
 
     what: str
-    """The kind of line: `FOUND`, `FIRST`, `LAST` or `SKIPPED`, as `facts.logs.scan` defines them."""
+    """The kind of line: `CLUE_MARK`, `STRETCH_START`, `STRETCH_END` or `SKIPPED` of `facts.logs.scan`."""
     stamp: Stamp
     record: Record
     """The parsed line. Its time is the local time, read as if it were UTC."""

@@ -143,8 +143,8 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
         if any(isinstance(parse(entry.text), Name) for entry in entries)
         else Names(())
     )
-    # `Here` is only used to turn the nodelist's entries into addresses, so it needs no host name. This host
-    # is the node that has one of its addresses, as packets can only leave from these.
+    # `LocalNodeFinder` only turns the nodelist's entries into addresses here, so it needs no host name.
+    # This host is the node that has one of its addresses, as packets can only leave from these.
     host = LocalNodeFinder(
         interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved
     )

@@ -103,7 +103,8 @@ def peer_copy(cluster: ClusterContext, corosync: Target) -> Install:
 
 
 def copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
-    """Returns a conditional line (no `$`) that copies this file to all stopped nodes and starts them."""
+    """Returns a command that copies this file to all stopped nodes and starts them. It is indented instead
+    of following the prompt `$ `, because the user must first edit the file."""
     copy = (
         [on_each(cluster.peers, sh("scp $f {}:$f", scp_host(cluster.peers)))]
         if cluster.peers

@@ -1,4 +1,8 @@
-"""The single steps of a rollout, and the monitoring of the cluster between them."""
+"""The single steps of a rollout, and the monitoring of the cluster between them.
+
+`ask_all(nodes, "name", …)` calls the function of that name in `repair.agent` or `rollout.store` on each node.
+Before a stop or a standby, each node starts a fallback service: a transient systemd service that reverts
+the step if hadoctor's connection to the node ends."""
 
 from __future__ import annotations
 
@@ -166,6 +170,7 @@ def install_file(monitor: RunMonitor, identity: str, number: int, action: Instal
 
 
 def restore_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
+    """Puts the earlier file back, after `untouched` has checked that nobody else has edited it since."""
     for call in ("untouched", "put_back"):
         monitor.sessions.ask_all(action.nodes, call, identity, number, action.path)
 
@@ -187,7 +192,8 @@ def _fetch_key(
 
 def stop(monitor: RunMonitor, action: WhileStopped) -> None:
     """Stops each unit on all of the nodes before the next one."""
-    # The fallback service starts Pacemaker once all nodes are members; or two, if it runs on elsewhere.
+    # The fallback service waits for `members` corosync members before it starts Pacemaker: for all nodes,
+    # or for one other node if Pacemaker keeps running on some.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
     members = len(monitor.nodes) if full_stop else 2
     monitor.sessions.ask_all(action.nodes, "arm_start", action.units, members)
@@ -204,8 +210,8 @@ def stop(monitor: RunMonitor, action: WhileStopped) -> None:
 
 
 def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = False) -> None:
-    """Starts the units. Pacemaker only starts on nodes that have joined the cluster. If they will stay
-    `alone`, the fallback service on each node starts it once they have joined."""
+    """Starts the units. Pacemaker only starts on nodes that have joined the cluster. `alone` says that
+    they are predicted not to join; then Pacemaker is left to the fallback service, which keeps waiting."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
         if unit == PACEMAKER and alone:
@@ -298,7 +304,7 @@ def end_maintenance(monitor: RunMonitor, before: str) -> None:
 
 
 def begin_standby(monitor: RunMonitor, node: str) -> None:
-    """Begins a standby that lasts until Pacemaker restarts on the node, or the node loses hadoctor."""
+    """Begins a standby that lasts until Pacemaker restarts on the node, or hadoctor's connection ends."""
     if node in monitor.latest.running(PACEMAKER):
         name = monitor.latest.uname(node)
         monitor.sessions.ask(node, "arm", ONLINE_UNIT, cib_patch.online_command(name))

@@ -49,8 +49,8 @@ DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
 
 
 class CibVersion(NamedTuple):
-    """A stored version of the CIB. `number` is its admin_epoch and epoch; `of_scheduler` is true for an
-    input of the scheduler."""
+    """A stored version of the CIB. `number` is its admin_epoch and epoch; `is_scheduler_input` is true
+    for an input of the scheduler."""
 
     time: float
     number: tuple[int, int]

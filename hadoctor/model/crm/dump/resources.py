@@ -14,7 +14,7 @@ from hadoctor.model.crm.dump.tree import (
 )
 from hadoctor.model.crm.objects import MEMBERS, container_types, node_types
 
-# Nodes, primitives, templates, groups and clones. The `_LISTS` tables map the tag of an attribute list to
+# Nodes, primitives, templates, groups and clones. The `…_LISTS` tables map the tag of an attribute list to
 # its keyword.
 
 NODE_LISTS = {"instance_attributes": "attributes", "utilization": "utilization"}
