@@ -8,8 +8,6 @@ import json
 import os
 import stat
 import sys
-import tempfile
-import webbrowser
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -309,6 +307,9 @@ def write_page(
 def open_page(write: Callable[[TextIO], None]) -> None:
     """Writes the HTML page to a file that only this user can read, and opens it in the browser. The file is
     not deleted, as the browser may read it after hadoctor has ended."""
+    import tempfile
+    import webbrowser
+
     try:
         descriptor, path = tempfile.mkstemp(prefix="hadoctor-", suffix=".html")
         with open(descriptor, "w", encoding="ascii") as stream:
