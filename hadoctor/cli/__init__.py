@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit, Failed
 from hadoctor.cli.output import ignore_broken_pipes
+from hadoctor.report.terminal import print_text
 from hadoctor.util.compat import is_out_of_memory
 
 if TYPE_CHECKING:
@@ -110,7 +111,7 @@ def _report_and_exit(message: str, code: int) -> NoReturn:
     """Prints an error and exits. A write error is ignored, as standard error may be on the same full
     disk."""
     with suppress(OSError):
-        print(f"hadoctor: {message}", file=sys.stderr)
+        print_text(f"hadoctor: {message}", sys.stderr)
     raise Failed(code)
 
 

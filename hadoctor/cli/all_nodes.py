@@ -12,6 +12,7 @@ from hadoctor.cli.terminal import counting_progress, progress_paused, showing_pr
 from hadoctor.collect.remote.route import is_destination
 from hadoctor.collect.remote.survey import NodeCollector, NodeResult, Survey, survey
 from hadoctor.facts.kinds import Unreachable
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 
@@ -47,7 +48,7 @@ def say_unreachable(nodes: Sequence[Unreachable]) -> None:
     for node in nodes:
         say(f"{node.name}: {node.why}")
         if node.hint:
-            print(printable(f"  {node.hint}"), file=sys.stderr)
+            print_text(printable(f"  {node.hint}"), sys.stderr)
 
 
 @cache

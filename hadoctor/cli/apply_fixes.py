@@ -28,6 +28,7 @@ from hadoctor.facts.subject import (
     with_assumptions,
 )
 from hadoctor.finding import Applicability, Reported
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import difference, plural, printable
 from hadoctor.target import DEFAULTS, Targets
 from hadoctor.util.files import STOP_SIGNALS, ChangedError, deferred_signals, replace
@@ -116,7 +117,7 @@ class Fixer:
         if self.changed and not self.options.diff:
             copy = "; copy the new corosync.conf to every node" if CONF in self.changed else ""
             copy += " during the upgrade" if copy and self.targets.distribution else ""
-            print(self.summary() + copy, file=sys.stderr)
+            print_text(self.summary() + copy, sys.stderr)
 
     def summary(self) -> str:
         """Returns a line with the number of changed files. It does not count fixes: one fix can reveal
@@ -253,7 +254,7 @@ class Fixer:
         """Asks whether to apply a fix. The answer `d` shows the change first; anything but yes is no."""
         assert reported.finding.fix is not None
         place = f"{printable(reported.finding.at.source.name)}:{reported.finding.at.line}"
-        print(f"{place}: {reported.code} {printable(reported.finding.message)}", file=sys.stderr)
+        print_text(f"{place}: {reported.code} {printable(reported.finding.message)}", sys.stderr)
         safety = reported.finding.fix.applicability.value
         question = (
             f"  {printable(reported.finding.fix.title)} ({safety} fix; d shows the change)? [y/n/d]"

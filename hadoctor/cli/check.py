@@ -59,6 +59,7 @@ from hadoctor.engine.baseline import (
 from hadoctor.engine.config import Config
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.facts.subject import SCOPES, Input, Subject
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 from hadoctor.util.package_data import read_text
@@ -406,13 +407,13 @@ def _load_config(options: Options) -> Config:
     if not options.no_config:
         config = load(options.config) if options.config else discover(options.names)
     for path, why in config.passed_over:
-        print(printable(f"hadoctor: {path} is not used: {why}"), file=sys.stderr)
+        print_text(printable(f"hadoctor: {path} is not used: {why}"), sys.stderr)
     for key in config.unknown:
         note = f"{config.path}: unknown setting {key!r} is ignored; it may be for a newer hadoctor"
-        print(printable(f"hadoctor: {note}"), file=sys.stderr)
+        print_text(printable(f"hadoctor: {note}"), sys.stderr)
     if config.path and config.origin == ABOVE_INPUT and options.paths != DEFAULT_PATHS:
         # Settings that came with the input must not hide findings unnoticed.
-        print(printable(f"hadoctor: using the settings in {config.path}"), file=sys.stderr)
+        print_text(printable(f"hadoctor: using the settings in {config.path}"), sys.stderr)
     return config._replace(
         platform=parse_platform("--platform", options.platform or config.platform),
         profile=parse_profile("--profile", options.profile or config.profile),
@@ -569,7 +570,7 @@ class BaselineFile:
         self._say(f"recorded {plural(len(self.known), 'finding')}{note}")
 
     def _say(self, text: str) -> None:
-        print(f"hadoctor: {printable(self.path)}: {text}", file=sys.stderr)
+        print_text(f"hadoctor: {printable(self.path)}: {text}", sys.stderr)
 
 
 # The failed actions in the status of a CIB. `check` judges the configuration, and only mentions them.

@@ -10,6 +10,7 @@ import typer
 
 from hadoctor.cli.options import DEFAULT_OPTIONS, StdinName, Target, complete_from
 from hadoctor.cli.terminal import showing_progress
+from hadoctor.report.terminal import print_text
 
 ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
 
@@ -65,5 +66,5 @@ def convert(
     refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
     for at, why in (*converted.notes, *refusals):
         line, column = origin(at).first
-        print(printable(f"{source.name}:{line}:{column}: {why}"), file=sys.stderr)
+        print_text(printable(f"{source.name}:{line}:{column}: {why}"), sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

@@ -13,6 +13,7 @@ import typer
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import DEFAULT_OPTIONS, Color, Ignore, Options, Yes, format_option
 from hadoctor.cli.output import Dialogue, print_json
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -189,7 +190,7 @@ class _DrillRun(Dialogue):
         """Prints the refusals and exits, before anything is changed."""
         if self.human:
             for why in (*refusals, *down):
-                print(f"refused: {printable(why)}")
+                print_text(f"refused: {printable(why)}")
         else:
             self._print_json(plan, {"passed": None, "refused": [*refusals, *down]})
         sys.exit(Exit.INPUT if refusals else Exit.FINDINGS if down else Exit.CLEAN)

@@ -8,6 +8,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from typing import Any, NoReturn, TextIO, cast
 
 from hadoctor.report.monitoring import PluginState, line
+from hadoctor.report.terminal import print_text
+from hadoctor.report.text import printable
 
 
 class Exit:
@@ -30,10 +32,8 @@ class Failed(SystemExit):
 def say(message: str | list[str]) -> None:
     """Prints an error or a notice. Line breaks in a string are escaped, as a path can contain any
     character: pass a list for several lines."""
-    from hadoctor.report.text import printable
-
     lines = [message] if isinstance(message, str) else message
-    print("hadoctor:", "\n".join(map(printable, lines)), file=sys.stderr)
+    print_text("hadoctor: " + "\n".join(map(printable, lines)), sys.stderr)
 
 
 def fail(message: str | list[str], code: int) -> NoReturn:
@@ -50,7 +50,7 @@ def warn_ineffective(cases: Mapping[str, bool]) -> None:
     for case, applies in cases.items():
         if applies:
             option, _, condition = case.partition(" ")
-            print(f"hadoctor: {option} has no effect {condition}", file=sys.stderr)
+            print_text(f"hadoctor: {option} has no effect {condition}", sys.stderr)
 
 
 # With `--format nagios`, a run that ends without a report still answers as a monitoring plugin.
@@ -71,6 +71,10 @@ class _RecordingStream:
             self.last = text.strip()
         return written
 
+    def isatty(self) -> bool:
+        """Returns False, so that a message is not wrapped: the plugin's answer is its last line."""
+        return False
+
     def __getattr__(self, name: str) -> Any:
         return getattr(self._stream, name)
 
@@ -87,5 +91,6 @@ def run_as_plugin(run: Callable[[], None]) -> None:
         if not end.code or (stdout.last and not isinstance(end, Failed)):
             raise
         if not stdout.last:
-            print(line(PluginState.UNKNOWN, stderr.last.rpartition("\n")[2]))
+            reason = stderr.last.rpartition("\n")[2].removeprefix("hadoctor: ")
+            print(line(PluginState.UNKNOWN, reason))
         sys.exit(PluginState.UNKNOWN)

@@ -13,6 +13,7 @@ from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.options import complete_codes, complete_from
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.generate.description import FIREWALLS, TRANSPORTS
+from hadoctor.report.terminal import print_text
 from hadoctor.util.compat import decode_text
 
 if TYPE_CHECKING:
@@ -206,7 +207,7 @@ def _generate(
     if options.describe:
         _describe(description_text)
     for lost in description_text.lost:
-        print(printable(f"not kept: {lost}"), file=sys.stderr)
+        print_text(printable(f"not kept: {lost}"), sys.stderr)
     cluster = _parse_description(description_text)
     generated = _generate_checked(cluster, options.allow, ask=answers is not None)
     if options.authkey and not cluster.encrypted:
@@ -216,7 +217,7 @@ def _generate(
     files = {**generated.files, DESCRIPTION_FILE: description_text.text.encode()}
     # These are the findings that the description or --allow has accepted.
     for reported in generated.chosen:
-        print(f"chosen: {reported.code} {reported.finding.message}")
+        print_text(f"chosen: {reported.code} {reported.finding.message}")
     _write_or_list(
         partial(_write_files, files, cluster, description_text, options.authkey),
         options.into,
@@ -234,7 +235,7 @@ def _write_or_list(
 
     if into is None and answers is None:
         print("\n".join(names))
-        print("Dry run, nothing was written. To write these files: -o FOLDER")
+        print_text("Dry run, nothing was written. To write these files: -o FOLDER")
         return
     try:
         if into is not None:
@@ -278,10 +279,10 @@ def _parse_description(description_text: DescriptionText) -> Description:
                 if description_text.path
                 else "hadoctor"
             )
-            print(printable(f"{place}: error: {problem.message}"), file=sys.stderr)
+            print_text(printable(f"{place}: error: {problem.message}"), sys.stderr)
         if description_text.path is None:
-            print(
-                "hadoctor: --describe prints the description, for you to complete", file=sys.stderr
+            print_text(
+                "hadoctor: --describe prints the description, for you to complete", sys.stderr
             )
         sys.exit(Exit.USAGE)
 
@@ -301,7 +302,7 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
         sys.exit(Exit.INTERNAL)
     for reported in generated.refused:
         why = f" ({reported.finding.why})" if reported.finding.why else ""
-        print(printable(f"{reported.code}: {reported.finding.message}{why}"), file=sys.stderr)
+        print_text(printable(f"{reported.code}: {reported.finding.message}{why}"), sys.stderr)
     codes = sorted({reported.code for reported in generated.refused})
     if codes and ask:
         from hadoctor.cli.generate_folder import confirm
@@ -345,7 +346,7 @@ def _write_files(
         files, into, secret=secret, input_name=DESCRIPTION_FILE if is_input else None, key=authkey
     ):
         print(line)
-    print(f"{len(files)} files written to {into}; next steps: README.md there")
+    print_text(f"{len(files)} files written to {into}; next steps: README.md there")
 
 
 def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:

@@ -19,6 +19,7 @@ from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
 from hadoctor.repair.disk import FileAttributes, TempFile
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.util.compat import parse_toml
 from hadoctor.util.formats import ANSWERS, FOLDER
@@ -247,7 +248,7 @@ def confirm(question: str) -> bool:
 
 
 def _say(text: str) -> None:
-    print(printable(text), file=sys.stderr)
+    print_text(printable(text), sys.stderr)
 
 
 def _read_answers(path: str) -> dict[str, str]:

@@ -17,6 +17,7 @@ from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.inputs.foreign import COMPANIONS
 from hadoctor.collect.inputs.language import SAVED_FORMAT
 from hadoctor.engine import Report
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -333,7 +334,7 @@ class Dialogue:
 
     def say(self, text: str) -> None:
         """Prints a message on standard output, or on standard error if the format is JSON."""
-        print(printable(text), file=sys.stdout if self.human else sys.stderr, flush=True)
+        print_text(printable(text), sys.stdout if self.human else sys.stderr, flush=True)
 
     def show(self, lines: Iterator[list[Piece]]) -> None:
         """Prints styled lines, but only in the human format."""

@@ -15,6 +15,7 @@ from itertools import count
 from threading import Lock
 from typing import TYPE_CHECKING, TextIO, cast
 
+from hadoctor.report.terminal import wrap_text
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -178,13 +179,9 @@ def show_prompt(prompt: str, stream: TextIO) -> None:
     if not stream.isatty():
         print(prompt, end=" ", file=stream, flush=True)
         return
-    from rich.cells import cell_len
-    from rich.text import Text
-
     console = _plain_console(stream)
-    # The last column is for the blank. rich would split a word that is longer than the width.
-    width = max(console.width - 1, *(cell_len(word) + 1 for word in prompt.split()))
-    console.print(Text("\n").join(Text(prompt).wrap(console, width)), end=" ", soft_wrap=True)
+    # The last column is for the blank. rich's own wrapping would split a word that is wider than the line.
+    console.print(wrap_text(prompt, console.width - 1), end=" ", soft_wrap=True)
 
 
 def read_answer(prompt: str, stream: TextIO) -> str:

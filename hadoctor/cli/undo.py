@@ -42,6 +42,7 @@ from hadoctor.repair.rollout.store import Store
 from hadoctor.repair.sessions import Sessions, local_access, read_history, read_journal
 from hadoctor.repair.status import refuse
 from hadoctor.repair.step import CuredSymptom, Status
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULTS
 
@@ -174,7 +175,7 @@ def choose_item(
         if not item.lasting:
             return item, number > 0
         text = f"cannot be undone: {item.description} ({item.lasting})"
-        print(printable(text), file=sys.stderr, flush=True)
+        print_text(printable(text), sys.stderr)
     sys.exit(Exit.UNDONE)
 
 
@@ -199,7 +200,7 @@ def report_outcome(
 
 
 def print_line(text: str) -> None:
-    print(printable(text), flush=True)
+    print_text(printable(text), flush=True)
 
 
 # Lists and undoes the repairs of this node or of all nodes, and the changes of the whole cluster.

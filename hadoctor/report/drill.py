@@ -21,7 +21,7 @@ def preview_lines(
     yield [("code", f"drill of {printable(node)}")]
     yield [("plain", f"  prediction by {expected.program} (not guaranteed):")]
     for move in expected.moves:
-        yield [("plain", f"    {_format_move(move)}")]
+        yield [HANG, ("plain", f"    {_format_move(move)}")]
     for down in expected.down:
         yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
     if not expected.moves and not expected.down:
@@ -50,7 +50,11 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
             previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
             role = "promoted on" if move.promoted else "on"
             stays = f"  {move.resource} stays {role} {', '.join(move.to)}{previous}"
-            yield [("plain", printable(stays)), ("dim", ": the cluster does not move it back")]
+            yield [
+                HANG,
+                ("plain", printable(stays)),
+                ("dim", ": the cluster does not move it back"),
+            ]
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
     yield [HANG, _verdict(outcome)]
@@ -61,7 +65,7 @@ def _phase_lines(title: str, phase: DrillPhase) -> Lines:
     yield [("code", title), ("plain", f": settled after {phase.seconds:.1f} s")]
     for move, seconds in phase.move_times.items():
         after = "" if seconds is None else f" after {seconds:.1f} s"
-        yield [("plain", f"  {_format_move(move)}{after}")]
+        yield [HANG, ("plain", f"  {_format_move(move)}{after}")]
     for down in phase.down:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
 
@@ -70,7 +74,7 @@ def _outage_line(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piec
     """Returns the line that says how long a floating address did not answer."""
     head = f"  {gap.address} ({printable(gap.resource)}): "
     if silence is None:
-        return [("plain", f"{head}not measured: {printable(gap.why)}")]
+        return [HANG, ("plain", f"{head}not measured: {printable(gap.why)}")]
     longest = f"{silence.longest:.2f} s"
     end = "" if silence.ended else ", and still none"
     result = f"no answer for {longest}{end}" if silence.seen else f"no gap above {longest}"

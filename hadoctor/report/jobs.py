@@ -48,7 +48,7 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
     yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
     yield []
     for number, job in enumerate(jobs, first):
-        yield [("code", f"{number}. {printable(job_title(job))}")]
+        yield [("code", f"{number}. "), HANG, ("code", printable(job_title(job)))]
         if isinstance(job.work, Repair):
             yield from repairs.details(job.work)
         elif isinstance(job.work, Rollout):

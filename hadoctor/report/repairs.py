@@ -62,7 +62,7 @@ def plan_document(plan: Plan) -> Lines:
         yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
         yield []
     for number, repair in enumerate(plan.repairs, 1):
-        yield [("code", f"{number}. {printable(repair.title)}")]
+        yield [("code", f"{number}. "), HANG, ("code", printable(repair.title))]
         yield from details(repair)
         yield []
     for procedure in plan.procedures:
@@ -97,7 +97,7 @@ def details(repair: Repair) -> Lines:
     if repair.preview:
         yield [("note", f"   {PREDICTS}")]
         for line in repair.preview:
-            yield [("plain", f"     {printable(line)}")]
+            yield [("plain", "     "), HANG, ("plain", printable(line))]
     if repair.risk:
         yield _plan_text("warning", f"note: {printable(repair.risk)}")
     yield [("dim", f"   verification: diagnose again within {repair.settle:g} s")]
@@ -120,7 +120,7 @@ def describe_undo(repair: Repair) -> str:
 
 
 def _procedure_lines(procedure: Procedure) -> Lines:
-    yield [("code", f"by hand: {printable(procedure.title)}")]
+    yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
     if procedure.rollouts or procedure.repair:

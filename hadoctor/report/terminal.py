@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 from collections.abc import Iterable, Iterator
 from typing import TextIO
 
@@ -32,6 +33,19 @@ def write_terminal(
         return
     for line in shown:
         stream.write("".join(text for _, text in line).rstrip() + "\n")
+
+
+def print_text(text: str, stream: TextIO | None = None, *, flush: bool = False) -> None:
+    """Prints a message on `stream`, or on standard output. On a terminal, it is wrapped between words."""
+    stream = stream or sys.stdout
+    print(wrap_text(text, columns_of(stream)), file=stream, flush=flush)
+
+
+def wrap_text(text: str, columns: int) -> str:
+    """Returns the text with each line wrapped to `columns`; 0 means no limit."""
+    lines = ([HANG, ("plain", line)] for line in text.split("\n"))
+    rows = wrapped(lines, columns, _ANY_HADOCTOR_COMMAND)
+    return "\n".join("".join(part for _, part in row) for row in rows)
 
 
 def _fit_to_width(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
@@ -143,19 +157,24 @@ FALLBACK_INDENT = 4
 LINE_CONTINUATION = " \\"
 _SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
 _HADOCTOR_COMMAND = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
+"""Matches those of hadoctor's commands that are not followed by prose in a report."""
+_ANY_HADOCTOR_COMMAND = r"(?<![\w/.-])hadoctor(?= (?:diagnose|history|plan|rule|show|undo|why)\b)"
 TextRange = tuple[int, int]
 
 
-def wrapped(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
-    """Yields the lines, wrapped to `columns` where the words allow it; 0 means no limit."""
+def wrapped(
+    lines: Iterable[list[Piece]], columns: int, hadoctor_command: str = _HADOCTOR_COMMAND
+) -> Iterator[list[Piece]]:
+    """Yields the lines, wrapped to `columns` where the words allow it; 0 means no limit. A command stays on
+    one line or is continued with a backslash; `hadoctor_command` matches the start of hadoctor's own."""
     for line in lines:
         if columns and HANG in line and sum(width(text) for _, text in line) > columns:
-            yield from _wrap_line(line, columns)
+            yield from _wrap_line(line, columns, hadoctor_command)
         else:
             yield line
 
 
-def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
+def _wrap_line(line: list[Piece], columns: int, hadoctor_command: str) -> Iterator[list[Piece]]:
     at = line.index(HANG)
     pieces = line[at + 1 :]
     text = "".join(text for _, text in pieces)
@@ -166,7 +185,7 @@ def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     # `has_text` says whether the current row has a word yet, and `in_command` whether it ends inside a
     # command.
     has_text = in_command = False
-    for (start, end), continues in _unbreakable_parts(text, columns - margin):
+    for (start, end), continues in _unbreakable_parts(text, columns - margin, hadoctor_command):
         length = width(text[start:end])
         if has_text and used + 1 + length + continues * len(LINE_CONTINUATION) > columns:
             yield [*row, ("plain", LINE_CONTINUATION * in_command)]
@@ -180,9 +199,11 @@ def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     yield row
 
 
-def _unbreakable_parts(text: str, room: int) -> Iterator[tuple[TextRange, bool]]:
+def _unbreakable_parts(
+    text: str, room: int, hadoctor_command: str
+) -> Iterator[tuple[TextRange, bool]]:
     """Yields the range of each unbreakable part of the text, and whether a command continues after it."""
-    starts = [match.start() for match in re.finditer(f"{PROGRAM}|{_HADOCTOR_COMMAND}", text)]
+    starts = [match.start() for match in re.finditer(f"{PROGRAM}|{hadoctor_command}", text)]
     position = 0
     for word in re.finditer(r"[^ ]+", text):
         start, end = word.span()

@@ -15,6 +15,7 @@ import hadoctor
 from hadoctor.cli.diagnose import run_watch
 from hadoctor.cli.options import Options
 from hadoctor.cli.terminal import show_prompt
+from hadoctor.report.terminal import wrap_text
 from tests.cli.test_check import BAD, GOOD
 
 
@@ -115,4 +116,26 @@ def test_a_prompt_is_wrapped_between_words(monkeypatch):
     screen, terminal = os.openpty()
     with open(terminal, "w", encoding="utf-8") as stream:
         show_prompt("restart [/b] with ocf:heartbeat:Filesystem now? [y/N]", stream)
-    assert read_screen(screen) == b"restart [/b] with \r\nocf:heartbeat:Filesystem \r\nnow? [y/N] "
+    assert read_screen(screen) == (
+        b"restart [/b] with\r\n    ocf:heartbeat:Filesystem\r\n    now? [y/N] "
+    )
+
+
+def test_an_error_is_wrapped_between_words_only_on_a_terminal():
+    command = [sys.executable, "-m", "hadoctor", "check", "--select", "ZZZ9", BAD]
+    env = os.environ | {"TERM": "xterm", "COLUMNS": "30"}
+    piped = subprocess.run(command, capture_output=True, env=env).stderr
+    screen, terminal = os.openpty()
+    subprocess.run(command, stderr=terminal, env=env)
+    os.close(terminal)
+    shown = read_screen(screen)
+    assert max(map(len, shown.splitlines())) <= 30 < max(map(len, piped.splitlines()))
+    assert shown.split() == piped.split()
+
+
+def test_a_wrapped_command_can_still_be_pasted():
+    text = wrap_text("to undo it: hadoctor undo --on first-node,second-node --stop-cluster lab", 40)
+    assert text.count("\n") > 0
+    command = text.partition("hadoctor")[2]
+    printed = subprocess.check_output(["sh", "-c", f"echo {command}"], text=True)
+    assert printed == "undo --on first-node,second-node --stop-cluster lab\n"

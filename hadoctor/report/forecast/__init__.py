@@ -14,7 +14,7 @@ from typing import TextIO
 
 from hadoctor.finding import Reported, Severity
 from hadoctor.report import terminal
-from hadoctor.report.text import Piece, printable
+from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.plan import Forecast
 from hadoctor.source import Span
 from hadoctor.util.formats import PLAN
@@ -34,7 +34,9 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
                 ("path", f"  {printable(format_location(reported.finding.at))}  "),
                 (reported.severity.word, f"{reported.severity.word} "),
                 ("code", reported.code),
-                ("plain", f" {printable(reported.finding.message)}"),
+                ("plain", " "),
+                HANG,
+                ("plain", printable(reported.finding.message)),
             ]
 
 

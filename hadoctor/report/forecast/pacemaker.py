@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from hadoctor.phrase import listed
 from hadoctor.report import human
 from hadoctor.report.forecast import code_span, format_location, location_object, table
-from hadoctor.report.text import Piece, plural, printable
+from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.scheduler.plan.pacemaker import (
     ActionCause,
     ActionKind,
@@ -165,11 +165,17 @@ def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:
 
 def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece]]:
     limit = _NO_LIMIT if verbose else MAX_SHOWN
-    yield [_headline(prediction)]
+    yield [HANG, _headline(prediction)]
     for number, (style, label, note) in enumerate(_notes(prediction)):
         yield from [] if number else [[]]
         at = f"{format_location(note.at)}  " if note.at else ""
-        yield [("path", printable(at)), (style, label), ("plain", f": {printable(note.text)}")]
+        yield [
+            ("path", printable(at)),
+            (style, label),
+            ("plain", ": "),
+            HANG,
+            ("plain", printable(note.text)),
+        ]
     for cause in (cause for commit in prediction.commits for cause in commit.causes):
         yield from _cause_lines(cause, limit)
     if prediction.deferred.causes:
@@ -188,8 +194,8 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
         yield from _table(_rows(prediction.pending, None, limit))
     if prediction.program:
         yield []
-    yield from ([(style, printable(text))] for style, text in _loss_lines(prediction, limit))
-    yield from ([("dim", printable(text))] for text in _assumption_lines(prediction))
+    yield from ([HANG, (style, printable(text))] for style, text in _loss_lines(prediction, limit))
+    yield from ([HANG, ("dim", printable(text))] for text in _assumption_lines(prediction))
 
 
 def _harmless_edits(prediction: PacemakerPrediction) -> list[ConfigurationEdit]:
