@@ -49,7 +49,7 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
         aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.15))
     if "crm configure verify" in found:
         aims.append(
-            Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.3)
+            Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.5)
         )
     return aims
 
