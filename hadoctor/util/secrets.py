@@ -107,6 +107,7 @@ def secret_places(text: bytes) -> list[tuple[int, int]]:
         *corosync_key_places(text),
         *secret_value_places(text, _damaged_value),
         *_positional_passwords(text),
+        *_passwords_in_commands(text),
     ]
     for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
@@ -142,6 +143,27 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
         program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
         for pattern in (piped + program, rb"passwd [^<\n]{0,60}<<< ?([^\r\n]+)"):
             yield from (match.span(1) for match in re.finditer(pattern, text))
+
+
+def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets that a command takes as a word of their own."""
+    value = rb"(?P<value>%s)" % _SECRET_WORD
+    between = rb" (?:[^\n;|&]{0,300}? )??"
+    name = rb"(?:-[pn] |--(?:set-parameter|name)[ =])(?P<name>[\w.-]{1,99})"
+    new_value = rb"(?:-v |--(?:parameter-value|update)[ =])" + value
+    for program, arguments in (
+        (b"resource ", rb"(?:param|secret) \S{1,99} set (?P<name>\S{1,99}) " + value),
+        (b"cibsecret ", rb"set \S{1,99} \S{1,99} " + value),
+        (b"crm_", rb"(?:resource|attribute)" + between + name + between + new_value),
+        (b"crm_", rb"(?:resource|attribute)" + between + new_value + between + name),
+        (b"fence_", rb"\w{1,30}" + between + rb"-p " + value),
+        (b"ipmitool", between + rb"-P ?" + value),
+        (b"sshpass ", rb"-p ?" + value),
+    ):
+        if program in text:
+            for command in re.finditer(program + arguments, text):
+                if is_secret_name(command.groupdict().get("name", b"password")):
+                    yield command.span("value")
 
 
 def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
