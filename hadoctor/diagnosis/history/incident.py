@@ -125,6 +125,9 @@ class History(NamedTuple):
     zone: int | None = None
     """The time zone of that node, in seconds east of UTC; None if it is unknown."""
     skews: tuple[Skew, ...] = ()
+    complete: bool = True
+    """False if lines may be missing or were not understood. No incident then says that something did not
+    happen."""
 
 
 # Merging the log events of all nodes.

@@ -21,18 +21,20 @@ _FENCE_DEVICE_WORDS = ("fenc", "stonith", "sbd", "ipmi")
 such."""
 
 
-def build_history(logs: Sequence[NodeLog]) -> History:
-    """Returns all incidents in the logs, on one common clock."""
+def build_history(logs: Sequence[NodeLog], complete: bool = True) -> History:
+    """Returns all incidents in the logs, on one common clock. Unless the logs are `complete`, no incident
+    says that something did not happen."""
     logs, clock, zone, skews = align_clocks(with_cluster_names(logs))
     times = [
         time for log in logs for stretch in log.covered for time in (stretch.first, stretch.last)
     ]
-    incidents = sorted(_find_incidents(logs), key=lambda incident: incident.start)
+    incidents = sorted(_find_incidents(logs, complete), key=lambda incident: incident.start)
     period = min(times, default=0.0), max(times, default=0.0)
-    return History(tuple(incidents), tuple(log.node for log in logs), *period, clock, zone, skews)
+    nodes = tuple(log.node for log in logs)
+    return History(tuple(incidents), nodes, *period, clock, zone, skews, complete)
 
 
-def _find_incidents(logs: Sequence[NodeLog]) -> list[Incident]:
+def _find_incidents(logs: Sequence[NodeLog], complete: bool) -> list[Incident]:
     user_commands, resource_operations = sudo_commands(logs), read_operations(logs)
     scheduler_plans, changes, evidence = (
         read_plans(logs, resource_operations),
@@ -59,8 +61,9 @@ def _find_incidents(logs: Sequence[NodeLog]) -> list[Incident]:
             if difference.get("parent")
         },
         frozenset(log.node for log in logs),
+        complete,
     )
-    index = EventIndex(logs)
+    index = EventIndex(logs, complete)
     node_losses = find_losses(index)
     incidents = map(
         formatter.to_incident,
@@ -82,12 +85,14 @@ class PeriodNotCoveredError(Exception):
         self.whole = full_history
 
 
-def history_of_period(logs: Logs, period: Period, current_time: float) -> History:
+def history_of_period(
+    logs: Logs, period: Period, current_time: float, complete: bool = True
+) -> History:
     """Returns the incidents that overlap `period`, each from its beginning.
 
     Incidents whose evidence was partly skipped are left out. Raises PeriodNotCoveredError if the logs do
     not overlap the period."""
-    full_history = build_history(logs.nodes)
+    full_history = build_history(logs.nodes, complete)
     # A period that is given as a length counts back from now. Any other one is taken relative to the end of
     # the logs.
     ends_now = bool(period.length)

@@ -300,6 +300,8 @@ def _closing_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
 def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     """Returns whether Pacemaker went on without the node, and did not try to fence it."""
     split = case.split
+    if not case.events.complete:
+        return False
     if not split or case.fencing.ordered_at or cause.trigger is Trigger.SHUT_DOWN:
         return False
     survivors = {
@@ -463,6 +465,9 @@ def _describe_consequence(group: Sequence[ExplainedAbsence], fenced: Sequence[st
     if not text and split and {view.node for view in split.views} <= split.lost:
         if all(item.case.absence.first(*START_KINDS) for item in group):
             return "; all of them were then reset, so they probably fenced each other"
+        # That a side kept quorum is known only from the lack of a message.
+        if not group[0].case.events.complete:
+            return ""
         if any(item.case.fencing.ordered_at for item in group):
             return "; both sides kept quorum and ordered fencing, but the logs show no success"
         return "; both sides kept quorum, and neither was fenced (split brain)"

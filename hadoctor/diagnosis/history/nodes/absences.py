@@ -487,7 +487,8 @@ def guest_migrations(index: EventIndex) -> Iterator[Incident]:
             outages.append(Outage(guest, move.time, started.time, started.time, task.node, target))
         yield Incident(
             Trigger.COMMAND,
-            f"'{guest}' was moved to {target} because {task.get('user')} requested it; nothing failed",
+            f"'{guest}' was moved to {target} because {task.get('user')} requested it"
+            + ("; nothing failed" if index.complete else ""),
             task.node,
             task.time,
             steps[-1].time,

@@ -35,7 +35,9 @@ class EventIndex:
 
     A stretch is a period in which a log has lines of any kind. Between two stretches the log is silent."""
 
-    def __init__(self, logs: Sequence[NodeLog]) -> None:
+    def __init__(self, logs: Sequence[NodeLog], complete: bool = True) -> None:
+        self.complete = complete
+        """Whether the lack of an event shows that it did not happen."""
         self.logs = {log.node: log for log in logs}
         self.resources: set[str] = set()
         """The names of the resources that appear in the logs."""

@@ -351,7 +351,8 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
     # If no new ring follows, no node was lost. But a lost token should lead to one, so the log may end too
     # early. And saved facts and pasted text have only some of the lines (`covered` is empty), so their
     # silence proves nothing.
-    if no_new_ring and (main_sign.kind == "token" or not index.logs[main_sign.node].covered):
+    may_end_early = main_sign.kind == "token" or not index.logs[main_sign.node].covered
+    if not index.complete or (no_new_ring and may_end_early):
         outcome = "the logs do not show what followed"
     if minority := next((sign for sign in signs if sign.kind == "minority"), None):
         outcome = f"{minority.node} lost quorum"

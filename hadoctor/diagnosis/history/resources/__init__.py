@@ -56,6 +56,8 @@ class IncidentFormatter:
     groups: dict[str, str]
     """The group or clone of each resource, where the logs name it."""
     nodes_with_logs: frozenset[str]
+    complete: bool
+    """Whether the lack of a failure in the logs shows that nothing failed."""
 
     def to_incident(self, chain: CausalChain) -> Incident | None:
         """Returns the incident for a chain, or None if nothing failed and its plans had no effect."""
@@ -72,9 +74,9 @@ class IncidentFormatter:
         elif isinstance(root, LoggedOperation):
             incident = self._incident_of_failure(root, chain, effect)
         elif root:
-            incident = _incident_of_change(root, chain, effect)
+            incident = _incident_of_change(root, chain, effect, self.complete)
         else:
-            incident = _unexplained_incident(chain, effect)
+            incident = _unexplained_incident(chain, effect, self.complete)
         if not isinstance(root, NodeLoss | LoggedOperation):
             incident = _with_later_failures(incident, chain)
         outages, unknown_outages = self.services.outages(chain)
@@ -211,14 +213,16 @@ def _because_clause(change: LoggedChange) -> str:
     return f"{'' if change.certain else ', probably'} because {steps.describe_change(change)}"
 
 
-def _incident_of_change(change: LoggedChange, chain: CausalChain, effect: str) -> Incident:
+def _incident_of_change(
+    change: LoggedChange, chain: CausalChain, effect: str, complete: bool
+) -> Incident:
     """Returns the incident, still without steps, for a chain that began with a change."""
     standby = standby_node(change, chain)
     if standby and change.kind is LoggedChangeKind.CONFIGURATION:
         change = change._replace(text=f"put {standby} on standby")
     cause = (effect or _DEFAULT_EFFECT) + _because_clause(change)
     by_person = change.command or change.kind in _MANUAL_CHANGES or "standby" in change.names
-    if by_person and not chain.failures:
+    if complete and by_person and not chain.failures:
         cause += "; nothing failed"
     start = change.command.time if change.command else change.time
     node = standby or (change.command.node if change.command else change.node)
@@ -226,7 +230,7 @@ def _incident_of_change(change: LoggedChange, chain: CausalChain, effect: str) -
     return Incident(trigger, cause, node or None, start, start, ())
 
 
-def _unexplained_incident(chain: CausalChain, effect: str) -> Incident:
+def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> Incident:
     """Returns the incident for a chain without a known trigger. Only the scheduler's own messages can hint
     at the cause."""
     plan = chain.plans[0]
@@ -260,8 +264,9 @@ def _unexplained_incident(chain: CausalChain, effect: str) -> Incident:
         where = (
             f"pacemaker.log on {plan.dc_event.node} shows whether someone changed the configuration"
         )
+        no_failure = "nothing failed, and " if complete and not chain.failures else ""
         return incident._replace(
-            cause=f"{effect}; nothing failed, and these logs do not show who or what requested it",
+            cause=f"{effect}; {no_failure}these logs do not show who or what requested it",
             unknown=(f"why Pacemaker did this: {where}",),
         )
     return incident._replace(
