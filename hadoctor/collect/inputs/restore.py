@@ -5,10 +5,12 @@ Texts are decoded as Latin-1, with one character per byte."""
 
 from __future__ import annotations
 
+import codecs
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
 from functools import cache
+from itertools import chain
 from typing import NamedTuple
 
 from hadoctor.model.invalid_text import look_alikes
@@ -39,6 +41,8 @@ class Alteration(Enum):
     SURROUNDED = "other text before or after the XML"
     INDENTATION = "lines are indented with no-break spaces"
     SPACES = "no-break spaces instead of spaces"
+    WRAPPED = "long lines were wrapped, and have been joined again"
+    CUT = "long lines are cut off; write the output to a file, or use --no-pager --full"
 
     def harms(self, kind: str) -> bool:
         """Returns False if the real program reads a text of this `kind` despite the alteration."""
@@ -143,6 +147,20 @@ def restore(data: bytes) -> Restored:
         if _on_every_line(prefix, restored.text):
             restored = restored.then(alteration, substitute(f"(?m)^{prefix}", "", restored.text))
     return _restore_xml(restored)
+
+
+def restored_stream(chunks: Iterable[bytes]) -> tuple[Iterator[bytes], tuple[Alteration, ...]]:
+    """Decodes a stream of any size if its head shows UTF-16 or UTF-32. Any other stream is unchanged."""
+    rest, head = iter(chunks), b""
+    while len(head) < 8 and (chunk := next(rest, None)) is not None:
+        head += chunk
+    stream = chain([head], rest)
+    encoding = next((name for start, name in _ENCODINGS if re.match(start, head)), "")
+    if not encoding:
+        return stream, ()
+    texts = codecs.iterdecode(stream, encoding, "replace")
+    alteration = Alteration.UTF16 if "16" in encoding else Alteration.UTF32
+    return (text.replace("\ufeff", "").encode() for text in texts), (alteration,)
 
 
 def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:

@@ -72,6 +72,8 @@ class Logs(NamedTuple):
     files: Sequence[str] = ()
     """The paths that the log files may have. `hadoctor history` refuses to overwrite them with its
     output."""
+    damaged: bool = False
+    """Whether a log has lost text, so that a missing message proves nothing."""
 
 
 def node_names(conf: bytes) -> dict[str, str]:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.restore import as_displayed
+from hadoctor.collect.inputs.restore import Alteration, as_displayed
 from hadoctor.source import shown
 from hadoctor.syntax.shell import PROMPT
 
@@ -115,10 +115,24 @@ class Prompt(NamedTuple):
     command: str
 
 
+class RestoredLines(NamedTuple):
+    """The lines of a text, and the alterations that were undone to get them."""
+
+    lines: list[str]
+    alterations: tuple[Alteration, ...]
+
+
 def plain_lines(data: bytes) -> list[str]:
+    """Returns only the lines of `restored_lines`."""
+    return restored_lines(data).lines
+
+
+def restored_lines(data: bytes) -> RestoredLines:
     """Returns the lines of a text without colours, quoting and markup. Every line keeps its number."""
-    text = shown(as_displayed(data).text.encode("latin-1")).translate(_SPACES)
-    return [_strip_markup(line.rstrip()) for line in text.split("\n")]
+    restored = as_displayed(data)
+    text = shown(restored.text.encode("latin-1")).translate(_SPACES)
+    lines = [_strip_markup(line.rstrip()) for line in text.split("\n")]
+    return RestoredLines(lines, restored.alterations)
 
 
 def _strip_markup(line: str) -> str:
