@@ -25,3 +25,15 @@ def test_only_the_secret_is_masked(command: bytes, secret: bytes) -> None:
 def test_other_values_stay() -> None:
     command = b"crm_resource -r vip -p target-role -v Stopped"
     assert mask_secrets(command) == command
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        b"curl failed: Authorization: Basic %s (401)",
+        b'sent {"user": "ha", "password": "%s"}',
+        b'<nvpair name="password" value="%s"/><lrm_rsc_op exit-reason="login failed with %s"/>',
+    ],
+)
+def test_a_secret_in_a_message_is_masked(message: bytes) -> None:
+    assert mask_secrets(message.replace(b"%s", b"SEK06made")) == message.replace(b"%s", b"*" * 9)

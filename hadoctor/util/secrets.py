@@ -108,6 +108,7 @@ def secret_places(text: bytes) -> list[tuple[int, int]]:
         *secret_value_places(text, _damaged_value),
         *_positional_passwords(text),
         *_passwords_in_commands(text),
+        *_secrets_in_messages(text),
     ]
     for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
@@ -164,6 +165,25 @@ def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
             for command in re.finditer(program + arguments, text):
                 if is_secret_name(command.groupdict().get("name", b"password")):
                     yield command.span("value")
+
+
+def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of secrets in HTTP headers and JSON, and of a CIB's passwords in its exit reasons."""
+    if b"uthorization" in text or b"Bearer " in text:
+        header = rb"[Aa]uthorization[\"']?: ?[\"']?(?:[Bb]asic|[Bb]earer|[Tt]oken) ([\w.~+/=-]+)"
+        for pattern in (header, rb"Bearer ([\w.~+/=-]{16,})"):
+            yield from (match.span(1) for match in re.finditer(pattern, text))
+    if b'":' in text or b"':" in text:
+        for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % _QUOTED, text):
+            if re.search(_CERTAIN_NAME, pair[1].lower()) and is_secret_name(pair[1]):
+                yield pair.start(2) + 1, pair.end(2) - 1
+    if b"reason=" not in text:
+        return
+    reasons = [reason.span(1) for reason in _REASON.finditer(text) if reason[1] != b'""']
+    known = Masks([text]).in_messages if reasons else None
+    if known:
+        for reason in reasons:
+            yield from (match.span() for match in known.finditer(text, *reason))
 
 
 def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
@@ -467,7 +487,7 @@ class Masks:
         known = {
             password for password in known | set(map(_unescaped, known)) if len(password) > 3
         } - public
-        self._in_messages = _any_of(known)
+        self.in_messages = _any_of(known)
         """Matches every known password."""
         self._beginnings = tuple(
             {password[:n] for password in known for n in range(4, min(len(password), 200))}
@@ -482,13 +502,13 @@ class Masks:
         """Masks the secrets in a file, or in the output of a command."""
         data = _mask_by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
         data = _REASON.sub(
-            lambda reason: _replace_last_group(reason, 1, _hide(self._in_messages, reason[1])), data
+            lambda reason: _replace_last_group(reason, 1, _hide(self.in_messages, reason[1])), data
         )
         return _hide(self._anywhere, data)
 
     def messages(self, data: bytes) -> bytes:
         """Masks the secrets in a log, error messages or a command line."""
-        return _mask_by_name(_hide(self._in_messages, data), _MASKING_WORD)
+        return _mask_by_name(_hide(self.in_messages, data), _MASKING_WORD)
 
     def line(self, text: str) -> str:
         """Masks the secrets in a line that is already decoded, and may have been cut within a password."""
