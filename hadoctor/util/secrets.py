@@ -168,11 +168,15 @@ def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
 
 
 def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
-    """Yields the places of secrets in HTTP headers and JSON, and of a CIB's passwords in its exit reasons."""
+    """Yields the places of secrets in messages, HTTP headers and JSON, and in a CIB's exit reasons."""
     if b"uthorization" in text or b"Bearer " in text:
         header = rb"[Aa]uthorization[\"']?: ?[\"']?(?:[Bb]asic|[Bb]earer|[Tt]oken) ([\w.~+/=-]+)"
         for pattern in (header, rb"Bearer ([\w.~+/=-]{16,})"):
             yield from (match.span(1) for match in re.finditer(pattern, text))
+    if b"assword: " in text:
+        # Plain words, as in "wrong password: access denied", are the cause of a failure and stay.
+        labelled = rb"[ (\[][Pp]assword: (?![A-Za-z][a-z]* [a-z])(%s)" % _SECRET_WORD
+        yield from (match.span(1) for match in re.finditer(labelled, text))
     if b'":' in text or b"':" in text:
         for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % _QUOTED, text):
             if re.search(_CERTAIN_NAME, pair[1].lower()) and is_secret_name(pair[1]):

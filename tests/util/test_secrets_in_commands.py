@@ -30,6 +30,7 @@ def test_other_values_stay() -> None:
 @pytest.mark.parametrize(
     "message",
     [
+        b"login failed, password: %s",
         b"curl failed: Authorization: Basic %s (401)",
         b'sent {"user": "ha", "password": "%s"}',
         b'<nvpair name="password" value="%s"/><lrm_rsc_op exit-reason="login failed with %s"/>',
