@@ -114,8 +114,15 @@ def _shared_events(log: NodeLog) -> dict[_EventKey, NodeEvent]:
     different times is left out, as it is unclear which of them another node's event corresponds to."""
     by_key: dict[_EventKey, list[Event]] = defaultdict(list)
     pauses = [event.time for event in log.events if event.kind == "paused"]
+    memberships = [event for event in log.events if event.kind == "ring-members"]
     for event in log.events:
         for key in _event_keys(event):
+            # A node that is alone in its ring shares nothing but the split that left it alone. Separate
+            # clusters count their rings and CIB versions alike, so an equal key would be a coincidence.
+            at = bisect_right(memberships, event.time + ROUNDING_ERROR, key=lambda ring: ring.time)
+            is_alone = at and len(memberships[at - 1].values["ids"].split()) == 1
+            if is_alone and key[:2] != (_INEXACT, "split"):
+                continue
             # corosync logs a pause when it is over. A node that was paused learns of changes late, so its
             # time stamps of the following minute are useless. Only a new ring counts, as its members form
             # it together.

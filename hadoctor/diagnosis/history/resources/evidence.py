@@ -174,7 +174,9 @@ class ServiceTimeline:
         outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
         has_dc_log, undetermined = any(plan.dc_event for plan in chain.plans), []
         only_fail_count = any(failure.evidence.kind == "fail-count" for failure in chain.failures)
-        for sign in sorted(self._interruptions(chain), key=lambda sign: sign.noticed_at):
+        for sign in sorted(
+            self._interruptions(chain), key=lambda sign: (sign.noticed_at, sign.resource, sign.node)
+        ):
             successes = self._successes[self._service_key(sign.resource, sign.node)]
             index = bisect_left(successes, sign.noticed_at, key=lambda success: success.end_time)
             later = (successes[at] for at in range(index, len(successes)))

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import NodeEvent, merge_events
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, merge_events
 from hadoctor.facts.logs.events import NodeLog
 
 TIMED_OUT, NOT_RUNNING = "timed out", "not running"
@@ -122,6 +122,11 @@ class _OperationReader:
 
     def on_calculated(self, event: NodeEvent) -> None:
         self._plan_events[event.node] = event
+        # The scheduler and the controller log independently, so the first operations of a transition can
+        # come before the line that announces it.
+        for operation in self._running[event.node].values():
+            if not operation.plan_event and event.time - operation.time <= ROUNDING_ERROR:
+                operation.plan_event = event
 
     def on_joined(self, event: NodeEvent) -> None:
         """Records a join or a start of Pacemaker. If it is that of the logging node itself, the node's
@@ -138,6 +143,10 @@ class _OperationReader:
             del running[key]
 
     def on_transition_ended(self, event: NodeEvent) -> None:
+        """Ends a transition and its operations. No later operation can belong to it."""
+        announced = self._plan_events.get(event.node)
+        if announced and announced.get("number") == event.get("number"):
+            del self._plan_events[event.node]
         for operation in self._running.pop(event.node, {}).values():
             operation.ended = operation.ended or event.time
 

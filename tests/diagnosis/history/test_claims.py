@@ -1,0 +1,59 @@
+"""Tests that a history claims only what its logs show, and does so alike in every run."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.run import build_history
+
+FIXTURES = Path(__file__).parents[3] / "fixtures" / "history-claims"
+
+
+def read(folder, **texts):
+    for node, text in texts.items():
+        (folder / node).mkdir()
+        (folder / node / "pacemaker.log").write_text(text)
+    return read_log_folder(folder)
+
+
+def test_an_operation_does_not_belong_to_a_transition_that_has_ended(tmp_path):
+    logs = read(tmp_path, elm1=(FIXTURES / "two-changes.log").read_text())
+    (incident,) = build_history(logs).incidents
+    assert "target-role=Stopped" in incident.cause
+
+
+def test_only_complete_logs_show_that_nothing_failed(tmp_path):
+    logs = read(tmp_path, elm1=(FIXTURES / "two-changes.log").read_text())
+    assert "nothing failed" in build_history(logs).incidents[0].cause
+    assert "nothing failed" not in build_history(logs, complete=False).incidents[0].cause
+
+
+def test_rings_of_separate_clusters_show_no_clock_error(tmp_path):
+    def alone(node, second):
+        prefix = f"2026-03-10T10:00:{second}+0000 {node} corosync[80]:   "
+        return (
+            f"{prefix}[TOTEM ] A new membership (1.5) was formed. Members joined: 1\n"
+            f"{prefix}[QUORUM] Members[1]: 1\n"
+        )
+
+    logs = read(tmp_path, ash=alone("ash", 10), elm=alone("elm", 17))
+    assert [len(log.events) >= 2 for log in logs] == [True, True]
+    assert not build_history(logs).skews
+
+
+def test_the_history_does_not_depend_on_the_hash_seed():
+    logs = sorted((FIXTURES / "same-second").glob("*.log"))
+    outputs = {
+        subprocess.run(
+            [sys.executable, "-m", "hadoctor", "history", *logs, "--format", "json"],
+            env={**os.environ, "PYTHONHASHSEED": seed},
+            capture_output=True,
+            text=True,
+            check=False,
+        ).stdout
+        for seed in "1234"
+    }
+    (output,) = outputs
+    assert "vip" in output
