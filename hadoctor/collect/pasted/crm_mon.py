@@ -128,6 +128,8 @@ _EXIT_CODES = {
     "master (failed)": 9,
     "promoted and failed": 9,
 }
+_EXIT_REASON = " ?".join([*"exit", "-?", *"reason='"]) + "(.*)"
+"""The field with the exit reason. A terminal may have wrapped the line anywhere in its name."""
 _MILLISECONDS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1000, "ms": 1}
 _TIME = r"\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4}"
 
@@ -143,7 +145,7 @@ def parse_failure(entry: str) -> Failure | None:
     if "ms" in fields:
         code, interval = parse_unsigned(fields["code"]), int(fields["ms"])
         status = _first_group(remainder, r"status='?([A-Za-z ]+)")
-        reason = _first_group(remainder, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
+        reason = _first_group(remainder, _EXIT_REASON).partition("', last-rc-change")[0]
         reason = reason.removesuffix(",").removesuffix("'")
         meaning = meaning or remainder.partition("): ")[2] or EXIT_CODE_NAMES.get(code, "")
     else:

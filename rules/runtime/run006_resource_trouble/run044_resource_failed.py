@@ -44,12 +44,16 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import (
+    ResourceTrouble,
     TroubleKind,
     crm_mon_evidence,
     find_troubles,
     waiting_note,
     with_agent_error,
 )
+
+STORAGE_AGENTS = ("iscsi", "drbd", "Raid1", "LVM", "LVM-activate", "Filesystem")
+"""The agents that provide storage, each before those that may need it."""
 
 
 @rule(
@@ -67,9 +71,8 @@ def resource_failed(
     notes = (
         {} if isinstance(pacemaker, Unknown) else _notes_by_resource(cluster, pacemaker, reasons)
     )
-    for reported in find_troubles(
-        cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.UNLISTED
-    ):
+    troubles = find_troubles(cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.UNLISTED)
+    for reported in sorted(troubles, key=_storage_first):
         trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
         banned = ", ".join(count.node for count in trouble.instances.banned)
         if trouble.state is TroubleKind.FAILED:
@@ -89,6 +92,12 @@ def resource_failed(
             )
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
         yield with_agent_error(finding, trouble.failures, log)
+
+
+def _storage_first(trouble: ResourceTrouble) -> int:
+    """Returns a sort key that puts storage first, as its failure may explain those of the services."""
+    agent = trouble.instances.first.agent.rpartition(":")[2]
+    return STORAGE_AGENTS.index(agent) if agent in STORAGE_AGENTS else len(STORAGE_AGENTS)
 
 
 def _notes_by_resource(

@@ -7,6 +7,8 @@ A resource failed earlier and has recovered.
 The cluster has dealt with the failure, but still counts it: further ones can ban the resource from the node
 (`migration-threshold`). Clean it up when you know the cause.
 
+In a pasted status this is a warning, because the failure may be why the status was pasted.
+
 ## When to ignore it
 
 If the failure expires by itself (`failure-timeout`).
@@ -33,11 +35,15 @@ If the failure expires by itself (`failure-timeout`).
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, effective_exit_code
 from hadoctor.finding import Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, find_troubles
+
+HARD_CODES = (2, 3, 4, 5)
+"""The exit codes after which Pacemaker keeps a resource off the node until the failure is cleaned up."""
 
 
 @rule(
@@ -49,6 +55,18 @@ from .._trouble import TroubleKind, find_troubles
 )
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
-        yield trouble.finding(
-            f"resource '{trouble.instances.id}' failed earlier", "the cluster has recovered it"
+        resource = trouble.instances
+        severity = Severity.WARNING if cluster.unshown else None
+        barred = dict.fromkeys(
+            failure.node
+            for failure in resource.failures
+            if effective_exit_code(failure) in HARD_CODES and failure.node not in resource.nodes
         )
+        if cluster.unshown and barred:
+            message, why = f"cannot run on {listed(barred)}", ""
+        else:
+            message, why = (
+                "failed earlier",
+                "the cluster has recovered it" if resource.nodes else "",
+            )
+        yield trouble.finding(f"resource '{resource.id}' {message}", why, severity)
