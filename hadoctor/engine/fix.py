@@ -27,7 +27,7 @@ from hadoctor.facts.subject import (
     with_assumptions,
 )
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
-from hadoctor.model.redaction import NearbySecrets
+from hadoctor.model.redaction import NearbySecrets, shown_bytes
 from hadoctor.source import Source, shown
 from hadoctor.target import Targets
 
@@ -190,21 +190,21 @@ def masked_diff(before: bytes, after: bytes, old: str, new: str, context: int = 
     """Returns a unified diff without secrets. `old` and `new` are the names of the texts."""
     from hadoctor.syntax.diff import unified_hunks
 
-    hunks = list(unified_hunks(*_lines_to_show(before, after), context))
+    hunks = list(unified_hunks(*_lines_to_show(before, after, old), context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old}", f"+++ {new}", *lines] if lines else []
 
 
-def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:
+def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], list[str]]:
     """Returns the lines of both texts, with secrets masked.
 
     A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
     # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
     old, new = (
-        Source("", re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
+        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
     )
     secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
-    masked = [shown(source.masked(0, len(source.data))).split("\n") for source in (old, new)]
+    masked = [shown(shown_bytes(source, 0, len(source.data))).split("\n") for source in (old, new)]
     unchanged = set(masked[0]).intersection(masked[1])
 
     def lines(data: bytes, stripped: Source, masked_lines: list[str]) -> list[str]:

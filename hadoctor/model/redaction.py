@@ -6,14 +6,26 @@ a word is hidden afterwards if it occurs in the source only within secrets."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
+from typing import TYPE_CHECKING
 
 from hadoctor.finding import Finding, Fix
-from hadoctor.source import Span, shown
-from hadoctor.util.secrets import secret_places
+from hadoctor.source import Evidence, Source, Span, shown
+from hadoctor.util.secrets import (
+    quoted_argument_places,
+    secret_places,
+    starred,
+    unknown_argument_places,
+)
+
+if TYPE_CHECKING:
+    from hadoctor.syntax.shell import ShellStep
 
 QUOTE_DISTANCE = 1000
 """How far from its places a finding may quote the text, in bytes."""
+_TEXT_READER = re.compile(rb"\b(?:crm|cibadmin|tee)\b")
+"""The programs that may read a configuration from a pipe."""
 
 
 def redact_finding(finding: Finding) -> Finding:
@@ -42,7 +54,71 @@ def reveals_secret(fix: Fix) -> bool:
             return True
         if NearbySecrets((at,)).copied(text) != text:
             return True
-    return False
+    return repeats_argument(fix)
+
+
+def repeats_argument(fix: Fix) -> bool:
+    """Returns whether a fix rewrites text that `without_arguments` hides."""
+    return any(
+        without_arguments(source)[start:end] != source.data[start:end]
+        for source, start, end in (edit.span for edit in fix.edits)
+    )
+
+
+def shown_bytes(source: Source, start: int, end: int) -> bytes:
+    """Returns a part of a text without its secrets and the arguments of unknown programs."""
+    secrets = source.secrets_within(start, end)
+    places = ((max(first - start, 0), last - start) for first, last in secrets)
+    return starred(without_arguments(source)[start:end], places)
+
+
+@lru_cache(maxsize=8)
+def without_arguments(source: Source) -> bytes:
+    """Returns the text of a script, a playbook or a document with stars for the arguments of unknown
+    programs, any of which may be a password. Positions stay valid."""
+    data = source.data
+    is_script = data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
+    has_commands = is_script or re.search(rb"(?:pcs|crm|PCS|CRM)[ }\"]", data)
+    if isinstance(source, Evidence) or not has_commands or re.match(rb"\s*<[?!A-Za-z]", data):
+        return data
+    # This also finds the commands in comments, quotes and here-documents.
+    places = list(quoted_argument_places(data))
+    if is_script:
+        from hadoctor.syntax.shell import Parser
+
+        steps = Parser(source.text, (0, len(data)), re.compile(r"(?!)")).steps()
+        functions = re.findall(rb"(?m)^[ \t]*(?:function +([\w-]+)|([\w-]+) ?\(\))", data)
+        places += _argument_places(data, steps, {b"".join(names) for names in functions})
+    return starred(data, places)
+
+
+def _argument_places(
+    data: bytes, steps: Sequence[ShellStep], functions: set[bytes]
+) -> Iterator[tuple[int, int]]:
+    """Yields the places of the arguments of unknown programs in a script.
+
+    The script's own `functions`, a program in a variable and `echo` may build the configuration, so their
+    arguments stay, unless `echo` feeds an unknown program."""
+    from hadoctor.syntax.shell import Compound, SimpleCommand
+
+    for number, (node, _) in enumerate(steps):
+        if isinstance(node, Compound):
+            for body in node.bodies:
+                yield from _argument_places(data, body, functions)
+        elif isinstance(node, SimpleCommand) and node.words:
+            for part in (part for word in node.words for part in word if part.steps):
+                yield from _argument_places(data, part.steps, functions)
+            words = [(word[0].start, word[-1].end) for word in node.words]
+            program = data[slice(*words[0])]
+            if program in (b"echo", b"printf"):
+                readers = [
+                    step.node for step in steps[number + 1 : number + 2] if step.after == "|"
+                ]
+                is_shown = all(_TEXT_READER.search(data, node.start, node.end) for node in readers)
+            else:
+                is_shown = program in functions or program.lstrip(b'"').startswith(b"$")
+            if not is_shown:
+                yield from unknown_argument_places(data, words)
 
 
 class NearbySecrets:

@@ -17,7 +17,7 @@ from hadoctor.scheduler.preview import preview
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.status import STANDBY
 from hadoctor.scheduler.transition import ClusterAction
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets
 
 PATCH_TIMEOUT = 15.0
 SETTLE_TIMEOUT = 300
@@ -215,7 +215,7 @@ def shell_commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
     half of the change, or a password would be printed as stars."""
     root, changes = ET.fromstring(cib), changes_of(patch)
     text = patch[-1].encode()
-    if len({change.get("operation") for change in changes}) > 1 or mask_secrets(text) != text:
+    if len({change.get("operation") for change in changes}) > 1 or mask_named_secrets(text) != text:
         return []
     lines = [_shell_command(change, root, shell) for change in changes]
     return lines if all(0 < len(command) <= MAX_COMMAND_LENGTH for command in lines) else []

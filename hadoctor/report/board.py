@@ -28,7 +28,7 @@ from hadoctor.report.summary import skipped_lines
 from hadoctor.report.text import HANG, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 from hadoctor.source import shown
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.engine import Cause, Report
@@ -492,7 +492,7 @@ def redact_hint(hint: Hint) -> Hint:
 
 
 def _mask_secrets(text: str) -> str:
-    return shown(mask_secrets(text.encode(errors="backslashreplace")))
+    return shown(mask_named_secrets(text.encode(errors="backslashreplace")))
 
 
 def format_hint(hint: Hint) -> str:

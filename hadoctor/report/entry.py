@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.edit import apply
 from hadoctor.finding import Applicability, Severity
-from hadoctor.model.redaction import NearbySecrets
+from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.text import (
     HANG,
@@ -178,9 +178,9 @@ def fix_applicability(reported: Reported, fixable: Container[str]) -> Applicabil
 
 def corrected_line(fix: Fix) -> str:
     """Returns the line that the fix writes, or an empty string unless it writes exactly one."""
-    if not fix.edits:
+    if not fix.edits or repeats_argument(fix):
         return ""
-    data = fix.edits[0].span.source.data
+    data = without_arguments(fix.edits[0].span.source)
     # Only the lines around the edits: the file can be very large.
     start = data.rfind(b"\n", 0, min(edit.span.start for edit in fix.edits)) + 1
     # Without a further newline, `find` gives -1 and the sum is 0: the part then ends with the file.

@@ -41,7 +41,7 @@ from hadoctor.repair.step import (
     planned_reversibility,
 )
 from hadoctor.report.text import HANG, Piece, difference, plural, printable
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan
@@ -179,11 +179,11 @@ def command_line(words: Argv) -> str:
 def _mask_secrets(text: str) -> str:
     """Returns the text with secrets masked, but with its quotes and the start of a shell comment kept.
 
-    `mask_secrets` can take a name in a command for a secret, and put stars over the closing quote or the
-    `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was meant
-    to be quoted or a comment."""
+    `mask_named_secrets` can take a name in a command for a secret, and put stars over the closing quote or
+    the `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was
+    meant to be quoted or a comment."""
     data = text.encode("utf-8", "surrogateescape")
-    shown = bytearray(mask_secrets(data))
+    shown = bytearray(mask_named_secrets(data))
     for kept in re.finditer(rb"""['"]|    # """, data):
         shown[kept.start() : kept.end()] = kept[0]
     return shown.decode("utf-8", "replace")

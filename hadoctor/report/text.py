@@ -10,8 +10,9 @@ from urllib.parse import quote
 from hadoctor import rules
 from hadoctor.engine import fix
 from hadoctor.engine.registry import rule_files
+from hadoctor.model.redaction import shown_bytes
 from hadoctor.source import Source, Span, shown
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets
 
 # Text that is safe to show: an input must not send control sequences to the terminal.
 
@@ -106,7 +107,7 @@ def frame(marks: Sequence[FrameMark], columns: int = 0, fixed: str = "") -> Iter
 
 def line_text(data: bytes) -> str:
     """Returns a line of a file for display: without secrets, and safe to print."""
-    return _to_printable(mask_secrets(data))
+    return _to_printable(mask_named_secrets(data))
 
 
 def _file_lines(marks: list[FrameMark], digits: int, room: int) -> Iterator[list[Piece]]:
@@ -127,7 +128,7 @@ def _marked_line(
     """Yields a source line, and below it the rows that underline its marks."""
     source = marks[0].at.source
     start = source.line_starts[line - 1]
-    data = source.masked(start, start + len(source.line_bytes(line)))
+    data = shown_bytes(source, start, start + len(source.line_bytes(line)))
     places = [(mark.at.start - start, min(mark.at.end - start, len(data))) for mark in marks]
     begin, end = _visible_range(data, min(places)[0], max(end for _, end in places), room)
     cut_before, data, cut_after = data[:begin], data[begin:end], data[end:]

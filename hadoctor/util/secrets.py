@@ -147,24 +147,28 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
 
 
 def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
-    """Yields the places of the secrets that a command takes as a word of their own."""
-    value = rb"(?P<value>%s)" % _SECRET_WORD
-    between = rb" (?:[^\n;|&]{0,300}? )??"
-    name = rb"(?:-[pn] |--(?:set-parameter|name)[ =])(?P<name>[\w.-]{1,99})"
-    new_value = rb"(?:-v |--(?:parameter-value|update)[ =])" + value
-    for program, arguments in (
-        (b"resource ", rb"(?:param|secret) \S{1,99} set (?P<name>\S{1,99}) " + value),
-        (b"cibsecret ", rb"set \S{1,99} \S{1,99} " + value),
-        (b"crm_", rb"(?:resource|attribute)" + between + name + between + new_value),
-        (b"crm_", rb"(?:resource|attribute)" + between + new_value + between + name),
-        (b"fence_", rb"\w{1,30}" + between + rb"-p " + value),
-        (b"ipmitool", between + rb"-P ?" + value),
-        (b"sshpass ", rb"-p ?" + value),
+    """Yields the places of the secrets that a cluster command takes without `name=`."""
+    if not any(word in text for word in (b"crm", b"cibsecret", b"attrd_updater", b" set ")):
+        return
+    gap = rb"(?:[ \t]|\\\r?\n){1,200}"
+    word = rb"[^\s\\]{1,99}" + gap
+    name, value = rb"[\"']?(?P<name>[\w.-]{1,99})[\"']?", rb"(?P<value>%s)" % _SECRET_WORD
+    for pattern in (
+        rb"\b(?:param|secret|meta|attribute|status-attr)" + gap + word + b"set" + gap + name + gap,
+        rb"cibsecret" + gap + rb"(?:-\w+%s){0,3}set" % gap + gap + word + word,
     ):
-        if program in text:
-            for command in re.finditer(program + arguments, text):
-                if is_secret_name(command.groupdict().get("name", b"password")):
-                    yield command.span("value")
+        for command in re.finditer(pattern + value, text):
+            if is_secret_name(command.groupdict().get("name", b"password")):
+                yield command.span("value")
+    # The value of an option may be glued to it, and a short option may follow others, as in `-Qv`.
+    option = rb"\s(?:-[A-Za-z]{0,3}?[%s]|--(?:%s)[a-z-]{0,12}=?)" + _BLANKS
+    names = re.compile(option % (b"pn", b"set-p|name|attr-n") + name)
+    values = re.compile(option % (b"vUB", b"parameter-v|update|attr-v") + value)
+    for command in re.finditer(
+        rb"(?:crm_resource|crm_attribute|attrd_updater)" + _REST_OF_LINE, text
+    ):
+        if any(is_secret_name(named["name"]) for named in names.finditer(text, *command.span())):
+            yield from (given.span("value") for given in values.finditer(text, *command.span()))
 
 
 def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
@@ -174,8 +178,10 @@ def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
         for pattern in (header, rb"Bearer ([\w.~+/=-]{16,})"):
             yield from (match.span(1) for match in re.finditer(pattern, text))
     if b"assword: " in text:
-        # Plain words, as in "wrong password: access denied", are the cause of a failure and stay.
-        labelled = rb"[ (\[][Pp]assword: (?![A-Za-z][a-z]* [a-z])(%s)" % _SECRET_WORD
+        # The cause of a failure stays: "wrong password: access denied", "Password: su: failure", and
+        # MySQL's "(using password: YES)".
+        cause = rb"[A-Za-z][a-z]*:? [A-Za-z][a-z]|(?:YES|NO)\b"
+        labelled = rb"(?<![^ (\['\"])[Pp]assword: (?!%s)(%s)" % (cause, _SECRET_WORD)
         yield from (match.span(1) for match in re.finditer(labelled, text))
     if b'":' in text or b"':" in text:
         for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % _QUOTED, text):
@@ -218,9 +224,16 @@ def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tup
             yield from spans
 
 
-def mask_secrets(text: bytes) -> bytes:
-    """Returns the text without its secrets. Positions and line numbers stay valid."""
+def mask_named_secrets(text: bytes) -> bytes:
+    """Returns a configuration or one of hadoctor's own commands without its secrets. Positions and line
+    numbers stay valid."""
     return starred(text, secret_places(text))
+
+
+def mask_secrets(text: bytes) -> bytes:
+    """Returns a message without its secrets, and without the arguments of the unknown programs that it
+    quotes. Positions and line numbers stay valid."""
+    return starred(text, (*secret_places(text), *quoted_argument_places(text)))
 
 
 def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
@@ -450,6 +463,129 @@ def _skip(pattern: bytes, text: bytes, at: int) -> int:
     return match.end() if match else at
 
 
+# Any argument of an unknown program may be a password. So arguments are shown only for the programs that
+# hadoctor understands, whose secrets `secret_places` finds.
+
+_CLUSTER_COMMAND = (
+    rb"(?<![\w.-])(?:(?:pcs|crm|\$\{?_?(?:PCS|CRM|pcs|crm)\w{0,9}\}?\"?)[ \t]+(?:[a-z$\\]|-[fFw] |--)"
+    rb"|(?:crm_[a-z]{1,12}|corosync-[a-z]{1,12}|cibadmin|cibsecret|stonith_admin|attrd_updater) +-"
+    rb"|(?:systemctl|drbdadm) [a-z-]|params |kill -s 0 |reboot -f|sysrq-trigger)"
+)
+"""Where a command begins that is understood even among the arguments of another, as after `sshpass`."""
+_UNDERSTOOD_PROGRAM = (
+    rb"pcs|crm\w*|corosync[\w-]*|pacemaker[\w-]*|cib(?:admin|secret)|stonith_admin|attrd_updater|sbd|booth"
+    rb"|pvecm|ha-manager|drbd\w+|systemctl|service|journalctl|p?kill(?:all)?|reboot|shutdown|poweroff|halt"
+    rb"|ip|tc|if(?:up|down|config|reload)|ethtool|nmcli|netplan|networkctl|nft|ip6?tables[\w-]*|ufw"
+    rb"|firewall-cmd|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|needrestart|date|timedatectl|hostnamectl|sysctl"
+    rb"|modprobe|setenforce|u?mount|[lv][vg](?:change|remove)|rm|mv|cp|ln|mkdir|ch(?:mod|own|grp|attr)"
+    rb"|exportfs|fuser|hdbnsutil|cat|head|tail|tee|truncate"
+    rb"|cd|set|sleep|exit|return|export|local|readonly|declare|test|\[|op|meta"
+)
+"""The cluster's tools, the commands that explain an incident, and the shell's own. `op` and `meta` begin
+a line that has lost the backslash before it."""
+_WRAPPERS = {
+    b"sudo": (b"gu", 0),
+    b"env": (b"u", 0),
+    b"nohup": (b"", 0),
+    b"exec": (b"", 0),
+    b"timeout": (b"ks", 1),
+    b"ssh": (b"FJilop", 1),
+}
+"""The programs that run another one, each with the letters of its options that take a value, and the number
+of its operands."""
+_ANNOUNCED = (
+    rb"COMMAND=|\bCMD \(|\b(?i:execut(?:e|ing)|run(?:ning)?|calling|command(?: failed| line)?|cmd)"
+    rb"(?: command)?(?:(?::|=|: | )[\"'`\[]? ?(?=/(?:[\w.-]{1,40}/){0,6}(?:s?bin|exe|libexec)/)"
+    rb"|(?:=|: )[\"'`\[]? ?(?=/|(?:[\w.-]{1,40} ){1,4}-{1,2}[A-Za-z]))|\bExecuting: "
+)
+"""What precedes a command line in a message."""
+_BEFORE_OPTION = (
+    rb"(?<![\w./$-])(?=[\w./$-]{1,200}[}\"]{0,2}(?:[ \t]|\\\r?\n){1,200}-{1,2}[A-Za-z])"
+    rb"(?!(?:no|the|with|use|try|option) )(?![\w./$-]+ +-(?:[A-Z][A-Z\d_]+|inf(?:inity)?)\b)"
+)
+"""The beginning of a word that an option follows. `-EIO` and `-INFINITY` are no options, and a
+sentence may mention one, as in "no -T specified"."""
+_COMMAND_WORD = (
+    rb"(?:[ \t]|\\\r?\n)*(?!(?:[]|;]|&&|\|\||failed|returned|exited)[:,.]?(?!\S)|\(code=)"
+    rb"((?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % _QUOTED
+)
+"""A word of a command within other text, and the punctuation after it."""
+_PATH = rb"\d?>{0,2}(?:/[\w.-]+){2,}/?"
+
+
+def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the arguments of the unknown programs that a text quotes.
+
+    A command that the text does not announce is recognised by an option. Its end is unknown, so the words
+    that may belong to the sentence around it stay."""
+    if not re.search(rb"[ \t]--?[A-Za-z]|[ =:(\"'`\[]/|Executing: |COMMAND=", text):
+        return
+    starts = re.compile(
+        rb"(?P<announced>%s)|(?=%s)|%s" % (_ANNOUNCED, _CLUSTER_COMMAND, _BEFORE_OPTION)
+    )
+    start = starts.search(text)
+    while start:
+        words = list(_command_words(text, start.end()))
+        places = unknown_argument_places(text, words)
+        if start["announced"]:
+            yield from places
+        else:
+            yield from _without_prose(text, places)
+        start = starts.search(text, words[-1][1] if words else start.end() + 1)
+
+
+def _command_words(text: bytes, at: int) -> Iterator[tuple[int, int]]:
+    """Yields the places of the words of the command that begins at `at` within other text."""
+    pattern = re.compile(_COMMAND_WORD)
+    word = pattern.match(text, at)
+    while word:
+        yield word.span(1)
+        word = None if word[2].strip(b",") else pattern.match(text, word.end())
+
+
+def unknown_argument_places(text: bytes, words: list[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Returns the places of the arguments of a command, unless its program is understood. `words` are the
+    places of all its words. Paths stay, as they often are the cause of a failure."""
+    if not words:
+        return []
+    understood = re.compile(_CLUSTER_COMMAND).search(text, words[0][0], words[-1][1])
+    limit = understood.start() if understood else len(text)
+    with_value, skipped = b"", 0
+    for number, (start, end) in enumerate(words):
+        word = text[start:end]
+        name = word.rpartition(b"/")[2]
+        if word.startswith(b"-"):
+            skipped += len(word) == 2 and word[1] in with_value
+        elif skipped:
+            skipped -= 1
+        elif name in _WRAPPERS:
+            with_value, skipped = _WRAPPERS[name]
+        elif re.fullmatch(_UNDERSTOOD_PROGRAM, name):
+            break
+        elif not re.match(rb"\w+=", word):
+            return [
+                (first, min(last, limit))
+                for first, last in words[number + 1 :]
+                if first < limit and not re.fullmatch(_PATH, text[first:last])
+            ]
+    return []
+
+
+def _without_prose(text: bytes, arguments: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
+    """Yields the arguments without the names of options, and without the plain words and small numbers
+    that are not the value of a short option."""
+    previous_end, takes_value = 0, False
+    for start, end in arguments:
+        word = text[start:end]
+        is_value = takes_value and not text[previous_end:start].strip(b" \t\\\r\n")
+        option = re.match(rb"--[\w-]*=?|-[A-Za-z]", word)
+        if option:
+            yield start + option.end(), end
+        elif is_value or not re.fullmatch(rb"\(?(?:[A-Za-z][a-z']*|\d{1,3}|rc=\d+)\.?", word):
+            yield start, end
+        previous_end, takes_value = end, bool(option) and len(word) == 2
+
+
 # Removes secrets from what leaves a node: its answers over ssh, and its saved facts. Unlike the texts
 # that `mask_secrets` prepares for people, these are still to be parsed and checked: their syntax and
 # positions stay valid, and different keys stay different.
@@ -482,9 +618,13 @@ class Masks:
         known: set[bytes] = set()
         public = set(vocabulary)
         for cib in cibs:
-            known.update(
-                cib[start:end] for start, end in secret_value_places(cib, lambda _: (0, 0))
-            )
+            if b"<nvpair" in cib:
+                places = list(secret_value_places(cib, lambda _: (0, 0)))
+            else:
+                # In crm or pcs text, names cannot be told from other words without a parser.
+                places = list(secret_value_places(cib, _damaged_value))
+                public.update(re.findall(rb"[\w.-]+", starred(cib, places)))
+            known.update(_unquoted(cib[start:end]) for start, end in places)
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
             public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
         # A password of up to three characters would match too many other words.
@@ -516,7 +656,12 @@ class Masks:
 
     def line(self, text: str) -> str:
         """Masks the secrets in a line that is already decoded, and may have been cut within a password."""
-        data = self.messages(text.encode("utf-8", "replace"))
+        data = self.passwords(text).encode("utf-8", "replace")
+        return _mask_by_name(data, _MASKING_WORD).decode("utf-8", "replace")
+
+    def passwords(self, text: str) -> str:
+        """Masks only the known passwords in a message, which may have been cut within one."""
+        data = _hide(self.in_messages, text.encode("utf-8", "replace"))
         if len(data) >= CUT_MIN and data.endswith(self._beginnings):
             cut = max(len(beginning) for beginning in self._beginnings if data.endswith(beginning))
             data = data[:-cut] + b"*" * cut

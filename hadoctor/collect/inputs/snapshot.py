@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import marshal
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -16,14 +16,14 @@ from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.kinds import AuthkeyFile, CollectionTime, DefaultsFile, SbdFile, ServiceFiles
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.serialize import LoadError, UnknownValueError
-from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.facts.subject import NODE, Input, Subject, Template
 from hadoctor.facts.wire import dump_unknown, load_unknown
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source, shown
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULTS, Targets
 from hadoctor.util.formats import FACTS
-from hadoctor.util.secrets import Masks
+from hadoctor.util.secrets import Masks, mask_secrets, mentions_secret
 
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -69,11 +69,45 @@ def subjects(
 ) -> Iterator[Subject | Input]:
     """Yields the node's corosync.conf, its CIB, and the node itself. `saved` is the file with its saved
     facts, which becomes a part of all paths."""
+    node = mask_messages(node)
     for subject in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
         if isinstance(subject, Subject):
             subject = subject._replace(saved=saved, targets=subject.targets or targets)
             subject = subject._replace(facts=subject.facts.without(*_absent_files(node)))
         yield subject
+
+
+def mask_messages(node: NodeSnapshot) -> NodeSnapshot:
+    """Returns the node without secrets in the messages that its facts quote. An agent may repeat a password
+    from the CIB, or the command that failed."""
+    cib = node.texts.get(CIB)
+    masks = configuration_masks([cib.data] if isinstance(cib, NodeText) else [])
+
+    def masked(value: Any, field: str = "") -> Any:
+        if isinstance(value, str) and field == "reason":
+            return shown(mask_secrets(masks.passwords(value).encode("utf-8", "replace")))
+        if type(value) is str:
+            # A single word is a name or a path, in which a simple password would mean something else.
+            return masks.passwords(value) if masks.in_messages and " " in value else value
+        if isinstance(value, Unknown):
+            return value
+        if hasattr(value, "_make"):
+            return value._make(map(masked, value, value._fields))
+        if type(value) is dict:
+            return {key: masked(item) for key, item in value.items()}
+        return type(value)(map(masked, value)) if type(value) in (tuple, list) else value
+
+    return node._replace(facts=masked(dict(node.facts)))
+
+
+def configuration_masks(configurations: Iterable[bytes]) -> Masks:
+    """Returns the masks for the passwords in CIBs, or in crm or pcs texts."""
+    with_secrets = [text for text in configurations if b"://" in text or mentions_secret(text)]
+    if not with_secrets:
+        return Masks(())
+    from hadoctor.facts.logs.catalogue import vocabulary
+
+    return Masks(with_secrets, map(str.encode, vocabulary()))
 
 
 def _absent_files(node: NodeSnapshot) -> Iterator[type]:
@@ -111,6 +145,10 @@ def _subjects(
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
         yield cib._replace(facts=cib.facts.merged(Facts(known)))
+        template = cib.facts.get(Template)
+        if isinstance(template, Template) and template.literal:
+            # The rules about the node need the resources and constraints, even if some values are blanked.
+            cib = template.literal
         known.setdefault(Pacemaker, cib.facts.get(Pacemaker))
         known.setdefault(PacemakerFile, cib.facts.get(PacemakerFile))
     elif isinstance(why := node.texts.get(CIB), Unknown):
@@ -129,6 +167,8 @@ def _configuration(
         return None
     source = Source(prefix + text.origin, text.data)
     if name != CIB:
+        if read := readers.get(name):
+            return read(source, targets)
         from hadoctor.collect.inputs import corosync
 
         return corosync.subject(source, targets.corosync)
@@ -210,10 +250,8 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
 
 def dump(node: NodeSnapshot) -> str:
     """Returns the facts as JSON text, without passwords and keys."""
-    from hadoctor.facts.logs.catalogue import vocabulary
-
     cib = node.texts.get(CIB)
-    masks = Masks([cib.data] if isinstance(cib, NodeText) else [], map(str.encode, vocabulary()))
+    masks = configuration_masks([cib.data] if isinstance(cib, NodeText) else [])
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):

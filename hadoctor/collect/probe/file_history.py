@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.world import FileStat, World
 from hadoctor.facts import Unknown
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets
 
 # Finds the files that have changed, and how. Only the changed lines leave the node, without their secrets.
 
@@ -119,7 +119,7 @@ def _read_line_pairs(world: World, path: str, state: FileStat) -> list[tuple[str
         return None
     original, safe = (
         [b" ".join(line.split()).decode("utf-8", "replace") for line in text.split(b"\n")]
-        for text in (data, mask_secrets(data))
+        for text in (data, mask_named_secrets(data))
     )
     for index in _secret_continuation_lines(data.split(b"\n"), original):
         safe[index] = "***"

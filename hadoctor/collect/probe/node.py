@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, mask_messages
 from hadoctor.collect.probe import configuration, identity
 from hadoctor.collect.probe.configuration import Texts
 from hadoctor.collect.probe.gather import (
@@ -24,7 +24,7 @@ from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import kind_of_symptom
-from hadoctor.facts.node.cluster import ClusterState, Failure
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
@@ -78,33 +78,11 @@ def ask(
         facts[ClusterState] = call_or_unknown(lambda: recheck_state(world, state, before))
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
-    if isinstance(later := facts.get(ClusterState), ClusterState):
-        facts[ClusterState] = mask_logged_passwords(later, by_name.get(CIB))
-    node = NodeSnapshot(_host_name(world), world.now(), by_name, facts)
+    node = mask_messages(NodeSnapshot(_host_name(world), world.now(), by_name, facts))
     cib, trouble = by_name.get(CIB), troubled(facts)
     if trouble or (isinstance(cib, NodeText) and has_hidden_setting(cib.data)):
         node = _with_changes(world, node, trouble=trouble)
     return ProbedNode(node, dict(gathered.seconds))
-
-
-def mask_logged_passwords(state: ClusterState, cib: NodeText | Unknown | None) -> ClusterState:
-    """Masks passwords in the log lines of failed actions. An agent may log the command that failed, with a
-    password from the CIB in it."""
-    if not isinstance(cib, NodeText) or not any(
-        failure.logged for failure in (*state.failures, *state.unfit)
-    ):
-        return state
-    from hadoctor.facts.logs.catalogue import vocabulary
-    from hadoctor.util.secrets import Masks
-
-    masks = Masks([cib.data], map(str.encode, vocabulary()))
-
-    def masked(failure: Failure) -> Failure:
-        return failure._replace(logged=tuple(map(masks.line, failure.logged)))
-
-    return state._replace(
-        failures=tuple(map(masked, state.failures)), unfit=tuple(map(masked, state.unfit))
-    )
 
 
 def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:

@@ -4,12 +4,11 @@ import os
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, mask_messages
 from hadoctor.collect.probe.changes import files
 from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
 from hadoctor.collect.probe.inventory import with_inventory
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.node import mask_logged_passwords
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.host import Inventory
@@ -132,5 +131,8 @@ def test_secrets_in_the_inventory():
 def test_a_password_of_the_cib_in_the_lines_of_an_agent():
     cib = RESOURCES.replace(b'"binary" value="/nfs/mysqld"', b'"test_passwd" value="hunter22"')
     failure = Failure("db", "start", "n1", 1, logged=("mysql -phunter22 failed",))
-    found = mask_logged_passwords(ClusterState("n1", failures=(failure,)), NodeText(CIB, cib))
+    facts = {ClusterState: ClusterState("n1", failures=(failure,))}
+    found = mask_messages(NodeSnapshot("n1", 0, {CIB: NodeText(CIB, cib)}, facts)).facts[
+        ClusterState
+    ]
     assert found.failures[0].logged == ("mysql -p******** failed",)

@@ -84,11 +84,10 @@ class ClusterView:
 
     def mask_message(self, message: str) -> str:
         """Returns an agent's error message with passwords masked, as the agent may repeat them."""
-        from hadoctor.util.secrets import Masks
+        from hadoctor.util.secrets import Masks, mask_secrets
 
-        return (
-            Masks([self.pacemaker.source.data]).messages(message.encode()).decode(errors="replace")
-        )
+        masked = Masks([self.pacemaker.source.data]).messages(message.encode())
+        return mask_secrets(masked).decode(errors="replace")
 
     def describe_resource(self, name: str) -> str:
         """Returns the name of a resource with its state, such as `'db', which is stopped`."""

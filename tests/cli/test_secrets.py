@@ -1,0 +1,163 @@
+"""No command shows a made-up password, in any of its forms and in any format."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+FIXTURES = Path(__file__).parents[2] / "fixtures/secrets"
+CIB = (FIXTURES / "known-password-in-exit-reason/cib.xml").read_text()
+KNOWN = "SEK06made"
+"""The password in `CIB`."""
+FORMATS = {
+    "check": ("human -v --full", "json", "sarif", "html", "github", "junit"),
+    "diagnose": ("human -v", "json", "html"),
+    "history": ("human -v", "json", "html"),
+    "why": ("human", "json"),
+    "plan": ("human", "json", "markdown"),
+}
+CLUSTER_COMMANDS = [
+    "crm resource param vip set password SEK01made",
+    "crm_resource -r vip -p password -v SEK01made",
+    "crm_resource -r vip -ppassword -vSEK01made",
+]
+OTHER_COMMANDS = [
+    "mysql -uroot -pSEK02made",
+    "/opt/bin/vault-login admin SEK02made",
+    "sudo -u postgres dbtool --login 'a SEK02made'",
+    "ssh n1 'redis-cli -a SEK02made ping'",
+]
+MISTAKE = "pcs resource create v2 IPaddr2 ip=192.0.2.5 cidr_netmaks=24"
+STATUS = """Cluster Summary:
+  * Stack: corosync
+  * Current DC: alpha (version 2.1.5) - partition with quorum
+
+Node List:
+  * Online: [ alpha beta ]
+
+Full List of Resources:
+  * web\t(ocf:pacemaker:Dummy):\t Stopped
+
+Failed Resource Actions:
+  * web_start_0 on alpha 'error' (1): call=9, status='complete', exitreason='{}', \
+last-rc-change='Fri Dec 25 22:10:16 2026', queued=0ms, exec=9ms
+"""
+
+
+@pytest.fixture
+def shown(cli):
+    def run(line):
+        """Returns the output in the first format, after checking that no format has a password."""
+        outputs = [cli(f"{line} --format {name}") for name in FORMATS[line.split()[0]]]
+        for done in outputs:
+            # `plan` ends with 3 if a script has a command whose effect it cannot predict.
+            assert done.out, done.err
+            assert done.code in ((0, 1, 3) if line.startswith("plan") else (0, 1))
+            assert [text for text in (done.out + done.err).splitlines() if "SEK0" in text] == []
+        return " ".join(outputs[0].out.split())
+
+    return run
+
+
+def copy_logs(folder, old, new):
+    """Copies the logs of a fixture with a text replaced, and returns their names."""
+    logs = {path.name: path.read_text() for path in sorted((FIXTURES / folder).iterdir())}
+    assert old in "".join(logs.values())
+    for name, text in logs.items():
+        Path(name).write_text(text.replace(old, new))
+    return " ".join(logs)
+
+
+@pytest.mark.parametrize("command", CLUSTER_COMMANDS)
+def test_a_cluster_command_in_a_sudo_line(shown, command):
+    logs = copy_logs("password-in-sudo-line", CLUSTER_COMMANDS[0], command)
+    assert command.replace("SEK01made", "*" * 9) in shown(f"history {logs}")
+    shown(f"diagnose {logs}")
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "Executing: /usr/bin/ipmitool -P SEK02made chassis power off",
+        "login failed, password: SEK02made",
+        *(f"command failed: {command}" for command in OTHER_COMMANDS),
+    ],
+)
+def test_a_message_of_a_fence_agent(shown, message):
+    original = "Executing: /usr/bin/ipmitool -I lanplus -H bmc -U ha -P SEK02made chassis power off"
+    logs = copy_logs("password-in-agent-output", original, message)
+    assert message[:14] in shown(f"history {logs}")
+    shown(f"diagnose {logs}")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        *(f"{command}\n" for command in (*CLUSTER_COMMANDS, *OTHER_COMMANDS)),
+        *(f"{command} && " for command in OTHER_COMMANDS),
+        "sshpass \\\n  -p SEK05made ssh n1 ",
+        "echo SEK05made | sudo -S ",
+        "# mysql -pSEK05made\n",
+        "if true; then id=$(lookup SEK05made); fi\n",
+    ],
+)
+def test_a_command_in_a_script(cli, shown, line):
+    script = f"#!/bin/bash\n{line}{MISTAKE}\n"
+    Path("setup.sh").write_text(script)
+    Path("cib.xml").write_text(CIB)
+    assert MISTAKE[-15:] in shown("check --no-config setup.sh")
+    shown("plan setup.sh --against cib.xml")
+    diff = cli("check --no-config --diff --unsafe-fixes setup.sh").out
+    assert "cidr_netmask=24" in diff
+    assert "SEK0" not in diff
+    cli("check --no-config --fix --unsafe-fixes setup.sh")
+    assert Path("setup.sh").read_text() == script.replace("netmaks", "netmask")
+
+
+@pytest.mark.parametrize("line_end", [b"\n", b"\r\n"])
+def test_a_script_with_several_passwords(cli, shown, line_end):
+    script = (FIXTURES / "passwords-in-script/setup.sh").read_bytes()
+    Path("setup.sh").write_bytes(script.replace(b"\n", line_end))
+    assert "sshpass" in shown("check --no-config setup.sh")
+    diff = cli("check --no-config --diff --unsafe-fixes setup.sh").out
+    assert "fence_ipmilan" in diff
+    assert "SEK0" not in diff
+
+
+def test_a_command_in_a_playbook(shown):
+    Path("a.yml").write_text(f"- shell: sshpass -p SEK05made ssh n1 {MISTAKE}\n")
+    assert "cidr_netmaks" in shown("check --no-config a.yml")
+
+
+@pytest.mark.parametrize("secret", [KNOWN, "password=SEK07made", "mysql -pSEK07made"])
+def test_an_exit_reason_in_a_cib(shown, secret):
+    Path("cib.xml").write_text(CIB.replace(f"with {KNOWN}", f"with {secret}"))
+    assert "login failed with" in shown("diagnose --no-config cib.xml")
+    shown("check --no-config cib.xml")
+    if shutil.which("crm_simulate"):
+        shown("why web cib.xml")
+
+
+@pytest.mark.parametrize("secret", ["password=SEK07made", "mysql -pSEK07made"])
+def test_an_exit_reason_in_a_status(shown, secret):
+    Path("status.txt").write_text(STATUS.format(f"login failed with {secret}"))
+    assert "login failed with" in shown("diagnose status.txt")
+
+
+@pytest.mark.parametrize(
+    ("name", "configuration"),
+    [
+        ("cib.xml", CIB),
+        ("a.crm", f"primitive f stonith:fence_ipmilan params ip=bmc password='{KNOWN}'\n"),
+        ("a.txt", f"# pcs stonith create f fence_ipmilan ip=bmc password={KNOWN}\n"),
+    ],
+    ids=["xml", "crm", "pcs"],
+)
+def test_a_password_of_the_configuration_recurs(shown, name, configuration):
+    Path(name).write_text(configuration)
+    Path("status.txt").write_text(STATUS.format(f"refused {KNOWN}"))
+    assert "refused *********" in shown(f"diagnose status.txt {name}")
+    logs = copy_logs(
+        "password-in-agent-output", "Executing: /usr/bin/ipmitool", f"no {KNOWN}, tool"
+    )
+    assert "no *********" in shown(f"diagnose {logs} {name}")
