@@ -15,7 +15,8 @@ from hadoctor.cli.options import Options, parse_targets, targets_for_node
 from hadoctor.cli.output import print_gaps, write_outputs, write_report
 from hadoctor.cli.terminal import counting_progress, showing_progress
 from hadoctor.collect.inputs import snapshot
-from hadoctor.collect.inputs.language import read_bytes, reason
+from hadoctor.collect.inputs.archive import UnpackError
+from hadoctor.collect.inputs.language import read_bytes, reason, saved_facts_in
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
 from hadoctor.diagnosis.run import Diagnosis
@@ -276,8 +277,8 @@ def _load_snapshot(path: str) -> NodeSnapshot:
     if isinstance(data, Input):
         fail(f"{path}: {data.error}", Exit.INPUT)
     try:
-        return snapshot.load(data)
-    except LoadError as error:
+        return snapshot.load(saved_facts_in(data) or data)
+    except (LoadError, UnpackError) as error:
         fail([f"{path}: {error}", COMPARE_USAGE], Exit.INPUT)
 
 

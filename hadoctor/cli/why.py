@@ -86,6 +86,7 @@ def why(
 
 SCHEDULER_TIMEOUT = 60.0
 _NO_STATUS = "the input does not have the status of the CIB"
+_DAMAGED_LOGS = "some log lines were not understood; 'hadoctor history' has the details"
 _PACEMAKER_DOWN = (
     "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
 )
@@ -140,6 +141,8 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         )
     if explanation is None and not query.inputs:
         sys.exit(Exit.INPUT)
+    if past and not (explanation or past.incident or past.history.complete):
+        fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
     healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 
@@ -262,6 +265,8 @@ def _give_up(
             _fail_unknown_name(query.name, resources, "resource")
         _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")
     if history and query.inputs and isinstance(cluster, Unknown):
+        if not history.complete:
+            fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
         named = (name for incident in history.incidents for name in incident.resources)
         _fail_unknown_name(query.name, [*history.nodes, *named], "resource or node")
     fail(f"cannot explain {query.name!r}: {answer.why}", Exit.INPUT)

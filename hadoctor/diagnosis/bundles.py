@@ -22,7 +22,7 @@ from hadoctor.collect.bundle.tree import (
 from hadoctor.collect.bundle.world import BundleWorld
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.archive import UnpackError
-from hadoctor.collect.inputs.language import SAVED_FORMAT
+from hadoctor.collect.inputs.language import saved_facts_in
 from hadoctor.collect.inputs.snapshot import (
     CIB,
     SBD,
@@ -167,9 +167,8 @@ def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
         facts = snapshot_of_bundle(node, logged_events(node))
         yield NodeCapture(path, node.tool, facts, node.zone, undecided_rules(node), node.cleaned)
     for name, file in tree.files.items():
-        # Saved facts name their format near the start of the file.
-        if name.endswith(".json") and SAVED_FORMAT.encode() in file.data[:200]:
-            yield NodeCapture(path, "saved facts", snapshot.load(file.data))
+        if name.endswith(".json") and (saved := saved_facts_in(file.data)):
+            yield NodeCapture(path, "saved facts", snapshot.load(saved))
 
 
 def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCapture]]:
@@ -342,7 +341,7 @@ def _files_with_mtime(node: CollectedNode) -> Iterator[str]:
 def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
     """Yields the changes of the CIB that Pacemaker's own log records. Bundles contain few earlier versions
     of the CIB itself."""
-    wanted = map(message_kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
+    wanted = map(message_kinds().__getitem__, ("cib-difference", "cib-written"))
     # A clue is a text that a line must contain. The 0 asks for no lines of context before it.
     clues = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
     cib_events = (

@@ -29,7 +29,7 @@ _SURROUNDING_TEXT = {Alteration.PROMPT, Alteration.FENCE}
 """The alterations that only add lines around the text."""
 _NEEDS_MANUAL_FIX = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
-    *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
+    *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED, Alteration.CUT),
 }
 """The alterations that get no automatic fix: lines may be missing from the text, or a fix would delete what
 somebody wrote around it."""
@@ -73,6 +73,8 @@ def with_alteration_finding(
         edit = Edit(file.whole, restored.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
     why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
+    if Alteration.CUT in harmful:
+        why = "the ends of these lines are missing"
     finding = Finding(
         "; ".join(filter(None, (*(alteration.value for alteration in harmful), characters))),
         _first_difference(file, restored, shown=Alteration.PROMPT in harmful[:1]),
@@ -91,6 +93,9 @@ def with_alteration_finding(
         if isinstance(pacemaker_file, Unknown)
         else {PacemakerFile: pacemaker_file._replace(altered=finding)}
     )
+    if Alteration.CUT in harmful and not isinstance(pacemaker_file, Unknown):
+        # Unlike other alterations, lost text also makes a prediction of `plan` worthless.
+        known = {PacemakerFile: pacemaker_file._replace(damage=(*pacemaker_file.damage, finding))}
     return subject._replace(
         facts=subject.facts.with_(known),
         read=file.data,

@@ -50,14 +50,27 @@ def is_compressed(head: bytes) -> bool:
 
 
 def decompress(data: bytes, limit: int) -> bytes:
-    """Returns the content of a gzip, bzip2 or xz file, up to `limit` bytes. Other data is returned as it
-    is."""
-    content = io.BytesIO()
-    for chunk in decompressed(chunks(io.BytesIO(data).read)):
+    """Returns the content of a gzip, bzip2 or xz file, or of a zip archive with a single file, up to `limit`
+    bytes. Other data is returned as it is."""
+    content, source = io.BytesIO(), decompressed(chunks(io.BytesIO(data).read))
+    if _is_zipped_file(data):
+        source = chain.from_iterable(entry.content for entry in _zipped_files(data))
+    for chunk in source:
         if content.tell() + len(chunk) > limit:
             raise UnpackError(f"larger than {limit // MIB} MiB when decompressed")
         content.write(chunk)
     return content.getvalue()
+
+
+def _is_zipped_file(data: bytes) -> bool:
+    return data.startswith(ZIP_MAGIC) and len(list(islice(_zipped_files(data), 2))) == 1
+
+
+def _zipped_files(data: bytes) -> Iterator[ArchiveEntry]:
+    """Yields the files in a zip archive, without the metadata that macOS adds."""
+    for entry in _zip_entries(io.BytesIO(data), UnpackBudget(len(data))):
+        if entry.kind == "file" and not entry.name.startswith("__MACOSX/"):
+            yield entry
 
 
 def chunks(read: Callable[[int], bytes]) -> Iterator[bytes]:
@@ -369,7 +382,7 @@ def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
     """Returns the content of a compressed file, the configurations of a backup by name, or the reason why
     the data cannot be unpacked."""
     try:
-        if is_archive(data[:MIB]):
+        if is_archive(data[:MIB]) and not _is_zipped_file(data):
             return _read_backup(data, limit) or ARCHIVE_MESSAGE
         return decompress(data, limit)
     except UnpackError as error:

@@ -10,17 +10,14 @@ import re
 import stat
 import sys
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded, foreign
 from hadoctor.collect.inputs.foreign import is_packed
-from hadoctor.collect.inputs.restore import is_pcs_output
+from hadoctor.collect.inputs.restore import Alteration, is_pcs_output, restore
 from hadoctor.facts.subject import Input
 from hadoctor.source import Source, suggest
 from hadoctor.syntax.element import scale_limit
-
-if TYPE_CHECKING:
-    from hadoctor.collect.inputs.restore import Alteration
 
 CONF = "corosync.conf"
 CRM = "crm"
@@ -127,7 +124,7 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
         return Recognised("", content)
     if isinstance(content, dict):
         return Recognised(BACKUP, members=tuple(content.items()))
-    return _recognise_unpacked(re.sub(r"\.(?:gz|bz2|xz)$", "", name), content, kind)._replace(
+    return _recognise_unpacked(re.sub(r"\.(?:gz|bz2|xz|zip)$", "", name), content, kind)._replace(
         compressed=True
     )
 
@@ -140,8 +137,6 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
         kind = kind or _embedded_notation(name, data.decode("latin-1"))
         return recognised._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
     if _may_be_altered(data) and not foreign.describe_structured(_decode(data[:_HEAD_SIZE])):
-        from hadoctor.collect.inputs.restore import restore
-
         text, alterations = restore(data)
         if alterations:
             recognised = recognised._replace(
@@ -149,8 +144,33 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
             )
     if not kind:
         kind, why, *_ = _identify(name, _decode(recognised.restored))
+    # The readers of the other notations report the mark, as the real programs reject it. So does the shell
+    # in a script, which is therefore left as it is.
+    if kind in (PCS, PCS_CONFIG) and re.match(rb"\xef\xbb\xbf(?!#!)", recognised.restored):
+        recognised = recognised._replace(
+            restored=recognised.restored[3:], alterations=(Alteration.BOM, *recognised.alterations)
+        )
     why = why or too_large(kind, recognised.restored)
     return Recognised("", why) if why else recognised._replace(kind=kind)
+
+
+def saved_facts_in(data: bytes) -> bytes | None:
+    """Returns the saved facts in a file, unpacked and restored; None if it has something else. Raises
+    UnpackError."""
+    from hadoctor.collect.inputs.archive import decompress
+
+    data = decompress(data, SIZE_MAX) if is_packed(data) else data
+    # Saved facts name their format near the start. UTF-16 and UTF-32 pad it with NUL bytes.
+    if SAVED_FORMAT.encode() not in data[:1000].replace(b"\0", b""):
+        return None
+    restored = _recognise_unpacked("", data, "")
+    return (
+        restored.restored
+        if restored.kind == FACTS
+        else data
+        if SAVED_FORMAT.encode() in data[:200]
+        else None
+    )
 
 
 def too_large(kind: str, data: bytes) -> str:
@@ -171,6 +191,7 @@ def _may_be_altered(data: bytes) -> bool:
     return (
         any(trace in ends for trace in _ALTERATION_SIGNS)
         or b"\n" not in bare
+        or (not bare.startswith(b"<") and re.search(rb"(?m)>\r?$", ends) is not None)
         or re.match(rb"[\w.-]+: ", bare) is not None
         or (SAVED_FORMAT.encode() in ends and bare[:1] + bare[-1:] != b"{}")
         or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
@@ -401,7 +422,9 @@ def _is_damaged_conf(text: str) -> bool:
 
 def _has_statements(text: str) -> bool:
     """Returns whether most lines are statements of the crm shell."""
-    lines = re.sub(r"\\\r?\n", " ", text[:_HEAD_SIZE]).splitlines()
+    # The control tags of a template are not statements.
+    code = re.sub(r"\{%.{0,300}?%\}|\{#.{0,300}?#\}|<%[^=].{0,300}?%>", "", text[:_HEAD_SIZE])
+    lines = re.sub(r"\\\r?\n", " ", code).splitlines()
     lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
     lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
     return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)

@@ -10,7 +10,6 @@ import re
 import stat
 import sys
 import time
-from codecs import iterdecode
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from io import BytesIO
 from itertools import chain
@@ -28,6 +27,7 @@ from hadoctor.collect.inputs.archive import (
     decompressed,
     is_compressed,
 )
+from hadoctor.collect.inputs.restore import Alteration, count_log_lines, peek, restored_stream
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.logs.hosts import ALL_TIME, Logs, Period, ScannedLog, node_names, sort_by_node
 from hadoctor.collect.probe.configuration import CONF_PATH
@@ -36,7 +36,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.events import NodeLog, read_events
-from hadoctor.facts.logs.records import Record, stated_zone
+from hadoctor.facts.logs.records import MONTH, Record, parse_stamp, stated_zone
 from hadoctor.facts.logs.scan import Scanner, has_times
 from hadoctor.model.distributions import settings_files
 
@@ -79,9 +79,7 @@ def read_log_files(
 ) -> Logs:
     """Reads the logs at `paths`. `progress` is called with the size of each chunk that is read."""
     now = time.time()
-    reader = _LogReader(
-        Scanner(search_keys(history=True), period.to_read(now, live=False), now), progress
-    )
+    reader = _LogReader(Scanner(search_keys(), period.to_read(now, live=False), now), progress)
     for path in dict.fromkeys(paths):
         reader.read(path, alone=len(set(paths)) == 1)
     scans = reader.scanner.scans()
@@ -99,6 +97,9 @@ def read_log_files(
             continue
         heads = (head for input_path, _, head in reader.places if input_path == path)
         reader.gaps.append(f"{STDIN if path == '-' else path}: {_explain_missing_log(path, heads)}")
+    # An input without any readable log has its explanation already.
+    damage = [gap for path, gap in reader.damage if path in with_lines]
+    reader.gaps[:0] = damage
     nodes = {log.node: log for log in (*reader.saved, *node_logs.nodes)}
     gaps = [*reader.gaps[:_MAX_GAPS], *node_logs.gaps]
     if len(reader.gaps) > _MAX_GAPS:
@@ -109,7 +110,12 @@ def read_log_files(
     # failure.
     failed = len(reader.gaps) > len(reader.saved)
     return Logs(
-        [nodes[name] for name in sorted(nodes)], gaps, node_logs.skipped, failed, reader.files
+        [nodes[name] for name in sorted(nodes)],
+        gaps,
+        node_logs.skipped,
+        failed,
+        reader.files,
+        bool(reader.damage),
     )
 
 
@@ -128,6 +134,8 @@ class _LogReader:
         """The logs that come from files of saved facts, and so bypass the scanner."""
         self.gaps: list[str] = []
         """Messages about what could not be read."""
+        self.damage: list[tuple[str, str]] = []
+        """For each log that has lost text or times: the input that contains it, and a message."""
         self.files: list[str] = []
         """The value for `Logs.files`."""
         self.done: set[str] = set()
@@ -219,23 +227,24 @@ class _LogReader:
     ) -> None:
         """Reads one file, whose modification time is `written`. `by_content` means that its name does not
         identify it as a log."""
-        content = self._counted(packed, budget)
-        head = next(content, b"")
-        content = chain((head,), content)
+        content, alterations = restored_stream(self._counted(packed, budget))
+        head, content = peek(content)
         # The magic number of zstd.
         if head.startswith(b"\x28\xb5\x2f\xfd"):
             raise UnpackError("the compression method is not supported: unpack it first")
-        # The byte order marks of UTF-16.
-        if head.startswith((b"\xff\xfe", b"\xfe\xff")):
-            content = (text.encode() for text in iterdecode(content, "utf-16", "replace"))
         if b'"hadoctor-facts' in head[:200]:
             self._read_saved_facts(name, content)
         elif basename(name) == "corosync.conf":
-            self._read_metadata(name, head)
+            self._read_metadata(name, next(content, b""))
             # It is listed as an empty log, so that `_explain_missing_log` sees its first bytes.
             self.places.append((self._input, "", head[:2048]))
             self.scanner.add(name, ())
-        elif not by_content or has_times(head):
+        elif not by_content or has_times(head) or _unknown_month(head):
+            # supportconfig puts logs and other output into one file.
+            if basename(name) not in ("ha.txt", "boot.txt") and (
+                damage := _describe_damage(head, alterations)
+            ):
+                self.damage.append((self._input, f"{name}: {damage}"))
             self.places.append(
                 (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
             )
@@ -316,6 +325,32 @@ def _node_folder(name: str, *, is_input: bool) -> str:
     return folder if folder and not is_input else base.partition(".")[0] or "unnamed"
 
 
+def _describe_damage(head: bytes, alterations: Sequence[Alteration]) -> str:
+    """Returns why messages of a log may be missed, and what to do; empty if all of it can be read."""
+    remedy = f"give the original file, or the output of '{EXPORT_COMMAND}'"
+    if Alteration.CUT in alterations:
+        return Alteration.CUT.value
+    if re.search(rb"(?m)^(?: {4})?MESSAGE=", head) and re.search(rb"(?m)^(?: {4})?_BOOT_ID=", head):
+        return f"journalctl's modes 'verbose' and 'export' are not read; {remedy}"
+    if month := _unknown_month(head):
+        return f"unknown month {month!r}; give the output of '{EXPORT_COMMAND}'"
+    timed, untimed = count_log_lines(head)
+    if len(untimed) >= 3 and 4 * len(untimed) > timed:
+        return f"many lines have no readable time, or are wrapped; {remedy}"
+    if not has_times(head) and not timed and re.search(rb"(?m)\[\d+\]: |^\[ *\d+\.\d{6}\] ", head):
+        return f"no log line with a date and a time; {remedy}"
+    return ""
+
+
+def _unknown_month(head: bytes) -> str:
+    """Returns the first name of a month in a log that `parse_stamp` does not know; empty if there is none."""
+    stamps = re.finditer(
+        rf"(?m)^({MONTH}|[^\s\d!-~]{{1,12}})\.? {{1,5}}\d\d? [0-2]\d:\d\d:\d\d(?= \S+ \S+[:\]] )",
+        head.decode("utf-8", "replace"),
+    )
+    return next((stamp[1] for stamp in stamps if not parse_stamp(stamp[0])), "")
+
+
 def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
     """Returns advice for an input that has no log line with a time."""
     head = next(filter(None, heads), b"")
@@ -332,6 +367,8 @@ def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
         return "a configuration, not a log; use 'hadoctor check'"
     if re.search(rb"Cluster Summary|Current DC|Quorum information|Cluster name:", head):
         return "status output, not a log; give pacemaker.log, syslog or a bundle"
+    if _unknown_month(head):
+        return _describe_damage(head, ())
     return (
         f"no log line with a time; give pacemaker.log, syslog, a bundle"
         f" or the output of '{EXPORT_COMMAND}'"
@@ -352,7 +389,7 @@ def fetch_logs(period: Period, world: World) -> NodeSnapshot:
     """Fetches the logs of a running node, as a snapshot with `LiveLogs` as its only fact. No probe runs."""
     settings = [CONF_PATH, *settings_files("pacemaker")]
     logs = world.on_node(
-        read_old_logs, search_keys(history=True), settings, *period.to_read(time.time(), live=True)
+        read_old_logs, search_keys(), settings, *period.to_read(time.time(), live=True)
     )
     conf, host = world.reads([CONF_PATH, "/proc/sys/kernel/hostname"], 1024 * 1024)
     name = "unnamed" if isinstance(host, Unknown) else host.decode("utf-8", "replace").strip()

@@ -8,10 +8,10 @@ from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timezone
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from hadoctor.facts.logs.events import CoveredPeriod, Event, NodeLog, read_events
+from hadoctor.facts.logs.events import CoveredPeriod, Event, NodeLog, quotable, read_events
 from hadoctor.facts.logs.records import (
     DAY,
     LINE_MAX,
@@ -32,6 +32,7 @@ from hadoctor.facts.logs.scan import (
     STRETCH_START,
     Scan,
 )
+from hadoctor.facts.logs.unread import is_from_cluster
 
 MAX_HOSTS = 128
 _DAEMONS = (
@@ -93,7 +94,9 @@ def node_names(conf: bytes) -> dict[str, str]:
 
 def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: float) -> Logs:
     """Sorts the lines of the logs by node, and turns them into events. `names` maps node IDs to names."""
-    dated_logs = date_lines([log.scan for log in logs], now)
+    dated_logs = as_logged = date_lines([log.scan for log in logs], now)
+    if not any(log.zones for log in logs):
+        dated_logs = _without_clock_changes(as_logged)
     hosts = [_line_hosts(lines) for lines in dated_logs]
     members: dict[str, set[str]] = defaultdict(set)
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
@@ -130,6 +133,10 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
         if len(node_lines) > MAX_HOSTS
         else []
     )
+    if dated_logs != as_logged:
+        gaps.append(
+            "summer time began or ended; the times just after that are shown as if it had not"
+        )
     return Logs(
         [log for log, _ in results],
         gaps,
@@ -197,20 +204,28 @@ def _build_node_log(
     node_events: list[Event] = []
     covered: list[CoveredPeriod] = []
     skipped: list[CoveredPeriod] = []
+    of_cluster: list[Record] = []
     for origin, lines in logs.items():
         records_by_kind = [
             (line.what, line.record._replace(time=utc_time(line, node_zones))) for line in lines
         ]
-        records = (record for kind, record in records_by_kind if kind == CLUE_MARK)
+        records = [record for kind, record in records_by_kind if kind == CLUE_MARK]
         if origin == JOURNAL:
             # The journal is not a text file in which the user could look up a line number.
-            records = (record._replace(number=0) for record in records)
+            records = [record._replace(number=0) for record in records]
+        of_cluster += (
+            record._replace(line=quotable(record.line, LINE_MAX))
+            for record in records
+            if not record.shared or is_from_cluster(record.line)
+        )
         node_events += read_events(origin, records, zone or 0, history=True)
         marks = [(kind, record.time) for kind, record in records_by_kind if kind != CLUE_MARK]
         covered += _covered_ranges(origin, marks)
         skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
-    return NodeLog(node, tuple(node_events), tuple(covered), zone, names), skipped
+    return NodeLog(
+        node, tuple(node_events), tuple(covered), zone, names, tuple(of_cluster)
+    ), skipped
 
 
 def _covered_ranges(origin: str, marks: Iterable[tuple[str, float]]) -> list[CoveredPeriod]:
@@ -249,6 +264,11 @@ _SCANNED_LINE = re.compile(r"(\d{1,12})(.)(.*)")
 _MAX_DISORDER = 45 * DAY
 """How much later than the next line a line may be, and still be from the same year. `_add_years` puts a
 line that is even later into the year before."""
+_HOUR = 3600
+_CHANGE_SECONDS = 120
+"""How close to the full hour the lines on both sides must be to show a change of the clocks."""
+_PAUSE_SECONDS = 600
+"""After a pause of this length, times are again taken as they were logged."""
 _YEAR = re.compile(r"\b2\d{3}\b")
 
 
@@ -322,6 +342,52 @@ def utc_time(line: ScannedLine, known: Zones) -> float:
         index = bisect_left(known, (wall,))
         zone = min(known[max(0, index - 1) : index + 1], key=lambda pair: abs(pair[0] - wall))[1]
     return wall - (zone or 0)
+
+
+def _without_clock_changes(logs: list[list[ScannedLine]]) -> list[list[ScannedLine]]:
+    """Moves the lines just after the beginning or end of summer time by an hour, so that an incident stays in
+    one piece. Logs with a time zone need no such guess."""
+    if any(line.stamp.zone is not None for lines in logs for line in lines):
+        return logs
+    times = sorted({line.record.time for lines in logs for line in lines})
+    # No log has a line in the hour that was skipped, so all logs are searched together. The hour that is
+    # repeated shows only in the order of the lines in each log.
+    skipped = {times[at] for at in _after_clock_change(times, _HOUR)}
+    moved_logs = []
+    for lines in logs:
+        repeated = set(_after_clock_change([line.record.time for line in lines], -_HOUR))
+        shifts = (
+            _HOUR * ((at in repeated) - (line.record.time in skipped))
+            for at, line in enumerate(lines)
+        )
+        moved_logs.append(
+            [
+                line._replace(record=line.record._replace(time=line.record.time + shift))
+                if shift
+                else line
+                for line, shift in zip(lines, shifts, strict=True)
+            ]
+        )
+    return moved_logs
+
+
+def _after_clock_change(times: Sequence[float], jump: int) -> Iterator[int]:
+    """Yields the indexes of the times from a change of the clocks by `jump` seconds to the next pause."""
+    changed = 0.0
+    for at, (before, after) in enumerate(pairwise(times), 1):
+        full_hour = before - before % _HOUR + _HOUR
+        # Clocks are changed in spring and autumn, between one and four o'clock at night.
+        if (
+            full_hour - _CHANGE_SECONDS <= before
+            and 0 <= after - jump - full_hour <= _CHANGE_SECONDS
+            and 1 <= full_hour % DAY // _HOUR <= 4
+            and datetime.fromtimestamp(before, timezone.utc).month in (3, 4, 9, 10, 11)
+        ):
+            changed = after
+        elif after - before > _PAUSE_SECONDS or after - changed > _HOUR:
+            changed = 0.0
+        if changed:
+            yield at
 
 
 def _parse_lines(scan: Scan) -> Iterator[ScannedLine]:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.restore import Alteration, as_displayed
+from hadoctor.collect.inputs.restore import RestoredLines, as_displayed, restore_output
 from hadoctor.source import shown
 from hadoctor.syntax.shell import PROMPT
 
@@ -83,7 +83,8 @@ GAP = re.compile(
 PROSE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
 """A sentence. No line of a configuration looks like this."""
 
-_QUOTE = re.compile(r" {0,3}>(?: ?>){0,9}(?: |(?!>))")
+_SAMPLE_LINES = 5000
+"""A longer text is only restored if this many lines at its beginning show an alteration."""
 _FENCE = re.compile(
     r"(?i)\s{0,40}(?:(?:```|~~~)[\w -]{0,20}|\{(?:code|noformat)[^{}]{0,40}\}|\[/?code[^\]]{0,40}\]"
     r"|</?(?:pre|code)>|code:)\Z"
@@ -115,29 +116,27 @@ class Prompt(NamedTuple):
     command: str
 
 
-class RestoredLines(NamedTuple):
-    """The lines of a text, and the alterations that were undone to get them."""
-
-    lines: list[str]
-    alterations: tuple[Alteration, ...]
-
-
 def plain_lines(data: bytes) -> list[str]:
     """Returns only the lines of `restored_lines`."""
     return restored_lines(data).lines
 
 
 def restored_lines(data: bytes) -> RestoredLines:
-    """Returns the lines of a text without colours, quoting and markup. Every line keeps its number."""
-    restored = as_displayed(data)
-    text = shown(restored.text.encode("latin-1")).translate(_SPACES)
-    lines = [_strip_markup(line.rstrip()) for line in text.split("\n")]
-    return RestoredLines(lines, restored.alterations)
+    """Returns the lines of a text without colours, prefixes, wrapping and markup. See `restore_output` for
+    their numbers."""
+    displayed = as_displayed(data)
+    text = shown(displayed.text.encode("latin-1")).translate(_SPACES)
+    lines = [line.rstrip("\r") for line in text.split("\n")]
+    alterations = (
+        restore_output(lines[:_SAMPLE_LINES]).alterations if lines[_SAMPLE_LINES:] else None
+    )
+    if alterations != ():
+        lines, alterations = restore_output(lines, prompts=True)
+    plain = [_strip_markup(line.rstrip()) for line in lines]
+    return RestoredLines(plain, (*displayed.alterations, *(alterations or ())))
 
 
 def _strip_markup(line: str) -> str:
-    if quote := _QUOTE.match(line):
-        line = line[quote.end() :]
     if _FENCE.match(line):
         return FENCE
     line = _INLINE_FENCE.sub("", line).rstrip()

@@ -132,24 +132,33 @@ def matching_keys(keys: Sequence[SearchKey], line: str) -> list[SearchKey]:
 # Timestamps in logs and support bundles.
 
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
-_TRANSLATED_MONTHS = {
-    "Mär": 3,
-    "Mai": 5,
-    "Okt": 10,
-    "Dez": 12,
-    "Ene": 1,
-    "Abr": 4,
-    "Ago": 8,
-    "Dic": 12,
+_MONTH_NAMES = (
+    "jan ene gen sty led oca tammi ian янв січ",
+    "feb fév fev lut úno şub helmi фев лют",
+    "mar mär mrt már bře maalis мар бер",
+    "apr avr abr ápr kwi dub nis huhti апр кві",
+    "may mai mag mei maj máj kvě touko мая май тра",
+    "jun juin giu jún cze čen haz kesä iun июн чер",
+    "jul juil lug júl lip čec tem heinä iul июл лип",
+    "aug aoû ago sie srp ağu elo авг сер",
+    "sep set sze wrz zář eyl syys сен вер",
+    "oct okt ott out paź říj eki loka окт жов",
+    "nov lis kas marras ноя лис",
+    "dec dez déc dic des gru pro ara joulu дек гру",
+)
+"""For each month, how its abbreviation begins in the common locales of glibc."""
+_MONTH_NUMBERS = {
+    name: number for number, names in enumerate(_MONTH_NAMES, 1) for name in names.split()
 }
-_TRANSLATED_MONTHS.update({"Fév": 2, "Avr": 4, "Aoû": 8, "Déc": 12})
-_MONTH_NUMBERS = {**_TRANSLATED_MONTHS, **{name: number for number, name in enumerate(_MONTHS, 1)}}
+MONTH = r"[^\W\d]{3,6}| ?\d\d?[月월]"
+"""Matches what may be the name of a month, in any language."""
 _CLOCK = r"(\d\d):(\d\d):(\d\d)"
 _SYSLOG_TIME = rf"({'|'.join(_MONTHS)}) ([ \d]?\d) {_CLOCK}"
 _NUMERIC_TIME = rf"(2\d{{3}})-(\d\d)-(\d\d)[ T]{_CLOCK}"
 _ISO = re.compile(rf"^{_NUMERIC_TIME}(\.\d{{1,9}})?([+-][01]\d):?([0-5]\d) ", re.M)
 _STAMP = re.compile(
-    r"(?:([^\W\d]{3,5}|\d\d?月)\.? {1,2}(\d\d?) |([A-Z][a-z]{2} )?(2\d{3})[-/](\d\d)[-/](\d\d)[ T_])"
+    rf"(?:({MONTH})\.? {{1,5}}(\d\d?) "
+    r"|([A-Z][a-z]{2} )?(2\d{3})[-/](\d\d)[-/](\d\d)[ T_])"
     rf"{_CLOCK}(?:[.,](\d{{1,9}}))?"
     r"(?:(Z| ?[+-][01]\d(?::?[0-5]\d)?)(?=\s)|(?(3) ([A-Z]{3,5})(?= ))|\b)"
 )
@@ -283,7 +292,12 @@ def _midnight(year: int, month: int, day: int) -> float | None:
 
 
 def _month_number(name: str) -> int:
-    return int(name[:-1]) if name[0].isdigit() else _MONTH_NUMBERS.get(name[:3].title(), 0)
+    if name[-2].isdecimal():
+        return int(name[:-1])
+    name = name.lower()
+    return (
+        _MONTH_NUMBERS.get(name) or _MONTH_NUMBERS.get(name[:4]) or _MONTH_NUMBERS.get(name[:3], 0)
+    )
 
 
 @lru_cache(maxsize=256)
