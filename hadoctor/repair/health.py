@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.applications import unfit_replicas
-from hadoctor.collect.probe.corosync import link_states
+from hadoctor.collect.probe.corosync import WITHOUT_KNET, link_states
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
@@ -80,6 +80,8 @@ class NodeHealth(NamedTuple):
     quorate: bool = False
     links: Mapping[tuple[int, int], bool] = {}
     """By node ID and link: whether it is connected. Empty without knet."""
+    without_knet: bool = False
+    """Whether corosync has answered that it uses another transport, which has no links to compare."""
 
 
 class ResourceHealth(NamedTuple):
@@ -108,7 +110,9 @@ def node_health(access: NodeAccess, polled: ClusterStatus) -> dict[str, NodeHeal
         knet = link_states(access.world(name)) if COROSYNC in node.running else Unknown("")
         links = () if isinstance(knet, Unknown) else knet.links
         connected = {(link.nodeid, link.link): link.connected for link in links}
-        nodes[name] = NodeHealth(node.running, len(node.members), node.quorate, connected)
+        nodes[name] = NodeHealth(
+            node.running, len(node.members), node.quorate, connected, knet is WITHOUT_KNET
+        )
     return nodes
 
 
@@ -153,7 +157,7 @@ def node_losses(
             yield LiveLoss(LossKind.MEMBER, name, text)
         elif old.quorate and not new.quorate:
             yield LiveLoss(LossKind.MEMBER, name, f"{name} has no quorum")
-        elif old.links and not new.links and new.members == old.members:
+        elif old.links and not (new.links or new.without_knet) and new.members == old.members:
             yield LiveLoss(LossKind.LINK, name, f"the links of {name} cannot be read")
         else:
             down = {key[1] for key, up in new.links.items() if not up and old.links.get(key)}

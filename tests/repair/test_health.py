@@ -62,6 +62,7 @@ def with_node(**changes: object) -> Health:
         (with_node(daemons=frozenset({"corosync"})), {LossKind.MEMBER}),
         (with_node(links={(2, 0): True, (2, 1): False}), {LossKind.LINK}),
         (with_node(links={}), {LossKind.LINK}),
+        (with_node(links={}, without_knet=True), set()),
     ],
 )
 def test_each_way_to_be_worse(after: Health, kinds: set[LossKind]) -> None:

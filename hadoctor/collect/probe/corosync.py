@@ -144,6 +144,9 @@ def _is_one_way(before: LinkState, after: LinkState) -> bool:
     return not after.connected and after.heard > before.heard and after.pongs == before.pongs
 
 
+WITHOUT_KNET = Unknown("no knet statistics: corosync uses another transport")
+
+
 def link_states(world: World) -> KnetLinks | Unknown:
     result = run_checked(world, *STATISTICS)
     if isinstance(result, Unknown):
@@ -153,7 +156,7 @@ def link_states(world: World) -> KnetLinks | Unknown:
             if is_corosync_2
             else result
         )
-    return read_links(result.out) or Unknown("no knet statistics: corosync uses another transport")
+    return read_links(result.out) or WITHOUT_KNET
 
 
 def latency_between(before: LinkState, after: LinkState) -> int:
