@@ -10,6 +10,7 @@ import shutil
 import tarfile
 import time
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 
 from bench.measure import beside, cpu, cpu_and_memory, in_turn
@@ -52,6 +53,20 @@ def large_logs(folder: Path, megabytes: int, kind: str) -> tuple[dict[str, float
     grep = ["sh", "-c", 'grep -c "is down" "$@" | cat', "sh", *map(str, files)]
     seconds, memory = cpu_and_memory([*beside("hadoctor"), "history", str(top)])
     return {"grep -c": cpu(grep), "hadoctor history": seconds}, memory
+
+
+def beside_diagnose(folder: Path, rounds: int, kind: str) -> dict[str, float]:
+    """Returns the CPU seconds that `history` and `diagnose` need for the same journal of 60 MB."""
+    log = folder / "journal.log"
+    with log.open("w") as file:
+        file.writelines(_padded(min(INCIDENT.glob("*/journal.log.gz")), 60 * 10**6, kind))
+    return in_turn(
+        {
+            f"hadoctor {name}": partial(cpu, [*beside("hadoctor"), name, str(log)])
+            for name in ("history", "diagnose")
+        },
+        rounds,
+    )
 
 
 def beside_crm(folder: Path, rounds: int, bundle: str) -> dict[str, float]:

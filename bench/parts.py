@@ -217,6 +217,16 @@ def support_bundle(folder: Path, _rounds: int) -> list[Aim]:
     ]
 
 
+def pasted_log(folder: Path, rounds: int) -> list[Aim]:
+    aims = []
+    for kind in history.KINDS:
+        found = history.beside_diagnose(folder, min(rounds, 3), kind)
+        table(f"60 MB of log: {kind}", found, "hadoctor history")
+        ratio = found["hadoctor diagnose"] / found["hadoctor history"]
+        aims.append(Aim(f"diagnose / history, {kind}", ratio, 3))
+    return aims
+
+
 def large_logs(folder: Path, _rounds: int) -> list[Aim]:
     aims = []
     for kind in history.KINDS:
@@ -287,6 +297,7 @@ PARTS = {
     "plan": prediction,
     "history": large_logs,
     "history-report": incidents,
+    "pasted-log": pasted_log,
     "first-release": first_release,
 }
 """Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""

@@ -24,7 +24,7 @@ class ThingKind(Enum):
     """The address of a network or a host."""
     FILE = "file"
     LOG = "log"
-    """A kind of log message, by its name in `facts/logs/messages.txt`."""
+    """A kind of log message, by its name in `facts/logs/messages/`."""
     UNIT = "unit"
     """A systemd unit, by its full name."""
     OPTION = "option"

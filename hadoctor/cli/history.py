@@ -130,7 +130,10 @@ def run_history(
         read_paths,
         inputs,
     )
-    sys.exit(Exit.FINDINGS if count else Exit.INPUT if logs.incomplete else Exit.CLEAN)
+    # Without an incident, damaged logs count more than the leads, which may be mere pieces of lines.
+    if count or (history_report.history.leads and not logs.damaged):
+        sys.exit(Exit.FINDINGS)
+    sys.exit(Exit.INPUT if logs.incomplete else Exit.CLEAN)
 
 
 def _find_incidents(logs: Logs, period: Period) -> HistoryReport:

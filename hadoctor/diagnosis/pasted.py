@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.pasted.readers.log import STRAY_READER, has_understood_line
 from hadoctor.collect.pasted.split import is_command_of
 from hadoctor.collect.snapshots import Member, Pasted, RecognisedOutput, Snapshots, WantedOutput
 from hadoctor.command import sh
@@ -15,7 +17,6 @@ from hadoctor.diagnosis.graph import causal_role, is_current_problem, when_of
 from hadoctor.diagnosis.history.incident import History, Trigger
 from hadoctor.diagnosis.pasted_nodes import (
     STDIN,
-    UNNAMED,
     ParsedPart,
     parts_by_node,
     pasted_logs,
@@ -24,9 +25,10 @@ from hadoctor.diagnosis.pasted_nodes import (
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.logs.events import quotable
+from hadoctor.facts.logs.events import may_hide_events, quotable
 from hadoctor.facts.node.applications import Drbd
-from hadoctor.facts.node.cluster import ClusterState, FailedOn
+from hadoctor.facts.node.cluster import ClusterState, FailedOn, is_real_name
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Reported, Severity
@@ -62,12 +64,29 @@ def diagnose(
     # Pasted text never covers a whole cluster, so the report does not list what is missing.
     report = report._replace(causes=causes, findings=findings, unseen=())
     recognised = tuple(
-        dict.fromkeys(RecognisedOutput(part.source.reader.name, part.node) for part in parts)
+        dict.fromkeys(
+            RecognisedOutput(part.source.reader.name, part.node)
+            for part in parts
+            if part.source.reader is not STRAY_READER
+        )
     )
+    if not causes:
+        report = report._replace(inputs=(*report.inputs, *_reasons_for_doubt(parts)))
     pasted = Pasted(recognised, commands_to_request(causes, parts))
     return run.Diagnosis(
         report, snapshots._replace(pasted=pasted), _pasted_history(parts, nodes, current_time)
     )
+
+
+NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this is normal"
+
+
+def _reasons_for_doubt(parts: Sequence[ParsedPart]) -> Iterator[Input]:
+    """Yields the files that give no finding, but do not show that all is well either."""
+    for path in dict.fromkeys(part.source.path for part in parts if part.cut):
+        yield Input(path, "unknown", Alteration.CUT.value)
+    if all(part.answers.log and not has_understood_line(part.answers.log) for part in parts):
+        yield Input(parts[0].source.path, "unknown", NOT_UNDERSTOOD)
 
 
 def _pasted_history(
@@ -84,7 +103,14 @@ def _pasted_history(
     names = {
         str(node.nodeid): node.label for node in configured if node.nodeid and node.is_identifiable
     }
-    result = build_history([log._replace(names=names) for log in node_logs])
+    logs = (node.facts.get(Log) for node in nodes)
+    complete = not any(part.cut for part in parts) and not any(
+        may_hide_events(complaint)
+        for log in logs
+        if isinstance(log, Log)
+        for complaint in log.complaints
+    )
+    result = build_history([log._replace(names=names) for log in node_logs], complete)
     # With only a selection of lines, an incident of unknown cause would just repeat a finding, and a
     # shutdown that looks orderly may have followed a fatal error. So these are only kept if a node was
     # fenced.
@@ -195,26 +221,43 @@ def commands_to_request(
     causes: Sequence[Cause], parts: Sequence[ParsedPart]
 ) -> tuple[WantedOutput, ...]:
     """Returns the commands whose output the user should paste next, except those already pasted. Returns
-    none if the first finding is a cause and not just a symptom."""
-    if not causes or (root_role := causal_role(causes[0].finding)).causes:
+    none if the first finding is a cause and not just a symptom. Only the log shows why a fence device
+    fails, so it is requested even if the device is the cause."""
+    if not causes:
         return ()
     finding, nodes = causes[0].finding, parts_by_node(parts)
+    root_role = causal_role(finding)
+    symptoms = root_role.shows
+    if root_role.causes and not symptoms & Condition.FENCE_DEVICE_FAILED:
+        return ()
     data = finding.finding.data
     if finding.code in RULES_WITH_OWN_COMMAND or (
         isinstance(data, KeptFromRunning) and data.explained
     ):
         return ()
-    about = (
+    about = [
         component.name for component in finding.finding.about if component.kind is ThingKind.NODE
-    )
+    ]
     failed = data.nodes if isinstance(data, FailedOn) else ()
-    named = (name.partition(".")[0] for name in (*about, *failed))
-    # Ask on the node that the finding is about, or else on the one that reports it.
-    node = next(named, "") or next(iter(finding.on or nodes))
-    node = "" if node == UNNAMED else node
+    if symptoms & Condition.FENCED and about and not any(map(is_real_name, about)):
+        # The fenced node cannot be named, but the fencer's log has its name.
+        symptoms = Condition.FENCING_FAILED
+    if symptoms & Condition.FENCING_BROKEN:
+        # The fencer runs on the surviving nodes, not on its target.
+        states = [state for part in parts if (state := part.answers.facts.get(ClusterState))]
+        lost = {*about, *(node.name for state in states for node in state.nodes if not node.online)}
+        candidates = (*failed, *(state.dc for state in states), *finding.on, *nodes)
+        names = [name for name in candidates if name not in lost]
+    else:
+        # Ask on the node that the finding is about, or else on the one that reports it.
+        names = [*about, *failed, *(finding.on or nodes)]
+    node = next(filter(is_real_name, names), "").partition(".")[0]
     pasted = {part.source.reader.name: part.source.reader for part in nodes.get(node, ())}.values()
     commands = dict.fromkeys(
-        line for shows, lines in COMMANDS_BY_SYMPTOM if shows & root_role.shows for line in lines
+        line for shows, lines in COMMANDS_BY_SYMPTOM if shows & symptoms for line in lines
     )
+    if failed or finding.finding.shows & Condition.RESOURCE_FAULTY:
+        # An agent has failed, and the configuration rarely shows why.
+        commands.pop(sh("cibadmin --query"), None)
     new = [line for line in commands if not any(is_command_of(reader, line) for reader in pasted)]
     return tuple(WantedOutput(line, node) for line in new[:MAX_COMMANDS])

@@ -30,6 +30,7 @@ from hadoctor.collect.inputs.language import (
     too_large,
     too_many_bytes,
 )
+from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.snapshot import (
     CIB,
     CONF,
@@ -37,6 +38,7 @@ from hadoctor.collect.inputs.snapshot import (
     SBD,
     NodeSnapshot,
     NodeText,
+    configuration_masks,
     installed_targets,
     subjects,
 )
@@ -49,10 +51,17 @@ from hadoctor.collect.pasted.part import (
     Prompt,
     parse_prompt,
     plain_lines,
+    restored_lines,
 )
 from hadoctor.collect.pasted.readers import READERS
-from hadoctor.collect.pasted.readers.log import pasted_log, pasted_node_log
-from hadoctor.collect.pasted.split import split
+from hadoctor.collect.pasted.readers.log import (
+    STRAY_READER,
+    condense_log,
+    pasted_log,
+    pasted_node_log,
+    with_logged_lines,
+)
+from hadoctor.collect.pasted.split import PREFIX_LENGTH, split, typed_command
 from hadoctor.collect.probe.configuration import SBD_PATHS
 from hadoctor.collect.probe.log import node_names
 from hadoctor.collect.snapshots import Member
@@ -92,6 +101,8 @@ class ParsedPart(NamedTuple):
     """The text of the part, with its file and its reader."""
     answers: PartData
     """The data that the reader has extracted from the text."""
+    cut: bool = False
+    """Whether lines of its file were cut off or left out."""
 
     @property
     def node(self) -> str:
@@ -244,6 +255,10 @@ def _build_snapshot(
     if log:
         running = facts.get(RunningMap, base.facts.get(RunningMap))
         facts[Log] = log._replace(names=_node_names_by_id(node, configurations.get(CONF), running))
+        if isinstance(pasted_state := facts.get(ClusterState), ClusterState):
+            facts[ClusterState] = with_logged_lines(
+                pasted_state, node.name, node.journal, node.taken
+            )
     if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
         # With full shared memory, the tools cannot connect even to a running daemon. So their errors must
         # not count as signs that the daemons are down.
@@ -317,7 +332,9 @@ def _build_member(
     in_use = pacemaker and node.texts[CIB] == NodeText(pacemaker.path, pacemaker.data)
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
-        prefix or node.name, (*partial, *subjects(node, targets, prefix, readers)), targets
+        prefix or node.name,
+        (*partial, *subjects(node, targets, prefix, readers)),
+        targets,
     )
 
 
@@ -370,6 +387,8 @@ ONLY_COMMANDS = (
     " and 'hadoctor check FILE' finds mistakes in them"
 )
 MAX_FILES = 200
+_WRAPPED_TAIL = 20_000
+"""How many characters at the end of a part are searched for lines that were joined to it."""
 _MODIFYING_COMMAND = re.compile(
     r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
     r" (?!status|show|config|list)\w"
@@ -410,13 +429,60 @@ def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
             results += _read_folder(entry.path)
         else:
             results += _read_file(entry.path, read_bytes(entry.path))
-    parts = [entry for entry in results if isinstance(entry, ParsedPart)]
+    parts = _mask_logs([entry for entry in results if isinstance(entry, ParsedPart)])
     return DiagnoseInput((), parts, [entry for entry in results if isinstance(entry, Input)])
 
 
-def split_into_parts(path: str, data: bytes) -> list[LocatedPart]:
+def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
+    """Returns the parts without the passwords of their configurations in their log lines."""
+    masks = configuration_masks(
+        part.source.part.text.encode(errors="replace")
+        for part in parts
+        if part.has_cib or part.source.reader.notation in (CRM, PCS, PCS_CONFIG)
+    )
+    if not masks.in_messages:
+        return parts
+    return [
+        part._replace(answers=part.answers._replace(log=masks.passwords(part.answers.log)))
+        for part in parts
+    ]
+
+
+def split_into_parts(path: str, lines: Sequence[str]) -> list[LocatedPart]:
     """Returns the parts of a pasted text, each with the reader that recognises it."""
-    return [LocatedPart(path, reader, part) for reader, part in split(plain_lines(data))]
+    return [LocatedPart(path, reader, part) for reader, part in split(lines)]
+
+
+def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
+    """Returns what the parts say. Each is followed by the lines in and after it that its reader does not
+    know, if they look like trouble."""
+    parsed: list[ParsedPart] = []
+    ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
+    for located, end in zip(parts, ends, strict=False):
+        _, reader, part, _ = located
+        own = parse_parts([located])
+        after = lines[part.line - 1 + part.text.count("\n") : end]
+        before = lines[: part.line - 1] if located is parts[0] else ()
+        # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
+        tail = part.text[-_WRAPPED_TAIL:]
+        stray = [
+            line
+            for line in (*before, *after)
+            if line.strip() not in tail and not typed_command(line)
+        ]
+        is_read_whole = reader.notation or any(entry.answers.log or entry.has_cib for entry in own)
+        if not is_read_whole and not part.text.lstrip().startswith("<"):
+            patterns = re.compile(reader.first), re.compile(reader.further)
+            inside = (line[:PREFIX_LENGTH] for line in part.text.split("\n"))
+            stray += (
+                line
+                for line in inside
+                if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
+            )
+        # They are put on the node of their part, so that they do not add an unnamed node.
+        leftover = Part("\n".join(stray), own[-1].node if own else part.node, line=part.line)
+        parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
+    return parsed
 
 
 def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
@@ -447,6 +513,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return [Input(path, "unknown", str(error))]
     if foreign.describe_binary(data):
         return [Input(path, "unknown", NOTHING_RECOGNISED)]
+    data, lost = condense_log(data)
     if why := too_large("", data):
         return [Input(path, "unknown", why)]
     notation = notation_by_name(os.path.basename(path))
@@ -456,7 +523,10 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return parse_parts(
             [LocatedPart(path, reader, Part(data.decode(errors="surrogateescape")), file=True)]
         )
-    parts: Sequence[ParsedPart | Input] = parse_parts(split_into_parts(path, data))
+    restored = restored_lines(data)
+    cut = lost or Alteration.CUT in restored.alterations
+    parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
+    parts: Sequence[ParsedPart | Input] = [part._replace(cut=cut) for part in parsed]
     return parts or [
         Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
     ]

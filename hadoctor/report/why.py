@@ -58,6 +58,9 @@ def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
     if incident is None and not history.last:
         # Saved facts have a few events, but do not cover any period.
         yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
+    elif incident is None and not history.complete:
+        logs = words.describe_logs(history)
+        yield _line(0, f"found no incident about it, but did not understand all of {logs}", "dim")
     elif incident is None:
         yield _line(0, f"no incident concerned it in {words.describe_logs(history)}", "dim")
     elif alone:

@@ -4,7 +4,7 @@ import time
 from collections.abc import Iterator
 
 from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind
-from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR, Complaint
+from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, Complaint
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -27,7 +27,7 @@ def known_complaints(log: Log) -> Iterator[tuple[Complaint, MessageExplanation]]
     """Yields the error messages that hadoctor knows, each with its explanation. Skips mere hints."""
     for complaint in log.complaints:
         meaning = explain_kind(complaint.kind, complaint.values, log.names)
-        if meaning and complaint.kind not in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR):
+        if meaning:
             yield complaint, meaning
 
 
@@ -78,9 +78,7 @@ def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) 
             and resource
             and logged.values.get("resource") == resource
         ):
-            yield Note(
-                quote_complaint(logged), f"its agent's last error: {logged.values.get('text')}"
-            )
+            yield Note(quote_complaint(logged), f"its agent logged: {logged.values.get('text')}")
     for symptom in log.symptoms if meaning.shows & Condition.FENCING_BROKEN else ():
         if symptom.kind == "fence-agent":
             yield Note(evidence("the log", symptom.line), "the message of the fence agent")

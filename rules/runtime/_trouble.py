@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
@@ -39,6 +40,10 @@ NO_PERMISSION = 4
 INCONCLUSIVE_CODES = (2, 3, NO_PERMISSION, 5, 6)
 """The exit codes of an agent that could not check its service, for example because it is not installed."""
 
+UNFENCING_AGENTS = ("stonith:fence_scsi", "stonith:fence_mpath")
+MAX_LOST_NODES = 32
+"""The largest size of a cluster."""
+
 PACKAGES = {
     "ocf:heartbeat": "resource-agents",
     "ocf:linbit": "drbd-pacemaker or drbd-utils",
@@ -67,6 +72,9 @@ class ResourceTrouble(NamedTuple):
     state: TroubleKind
     agent: str = ""
     """The agent according to the configuration. A status does not show the agent of a clone."""
+    pasted: bool = False
+    """Whether it comes from a pasted status. The message then names all failures, because the short forms
+    of a finding have no notes."""
 
     @property
     def failures(self) -> tuple[Failure, ...]:
@@ -96,12 +104,13 @@ class ResourceTrouble(NamedTuple):
         explains_stop = not self.instances.nodes and (
             explanation or any(map(lacks_agent, failures))
         )
+        named = failures if self.pasted else failures[:1]
         return Finding(
-            message + (f": {summarize_failure(failures[0])}" if failures else ""),
+            message + (f": {'; '.join(map(summarize_failure, named))}" if named else ""),
             at=crm_mon_evidence(f'id="{self.instances.id}"'),
             notes=tuple(
                 Note(crm_mon_evidence("failures"), summarize_failure(failure))
-                for failure in failures[1:]
+                for failure in failures[len(named) :]
             ),
             why=why or cause,
             severity=severity,
@@ -112,7 +121,7 @@ class ResourceTrouble(NamedTuple):
             if nodes
             else None,
             about=resources(self.instances.id),
-            data=FailedOn(tuple(nodes)),
+            data=FailedOn(tuple(nodes), self.failures if self.pasted else ()),
             causes=Condition.RESOURCE_STOPPED if explains_stop else Condition.NONE,
         )
 
@@ -170,7 +179,46 @@ def find_troubles(
         if instances.is_fencing == fencing:
             state = _classify(instances, cluster)
             if state in states:
-                yield ResourceTrouble(instances, state)
+                yield ResourceTrouble(instances, state, pasted=bool(cluster.unshown))
+
+
+def unfenceable_nodes(cluster: ClusterState) -> dict[str, str]:
+    """Returns the unclean nodes of a pasted status that cannot be fenced, each with the device to blame.
+
+    A status does not show which device fences which node. So a failed device is only blamed if it is named
+    after the node, or if no device works."""
+    lost = [node.name for node in cluster.nodes if node.unclean]
+    if not (cluster.unshown and cluster.quorate and lost):
+        return {}
+    sure = cluster.sure
+    devices = [device for device in by_resource(cluster) if device.is_fencing]
+    working = {
+        device.id
+        for device in devices
+        for instance in device.instances
+        if not instance.failed and sure.intersection(instance.nodes)
+    }
+    failed = [
+        device.id
+        for device in devices
+        if device.id not in working
+        and (device.failures or any(instance.failed for instance in device.instances))
+    ]
+    blamed = {}
+    for name in lost[:MAX_LOST_NODES]:
+        word = re.compile(rf"(?<![^\W_]){re.escape(name.partition('.')[0])}(?![^\W_])")
+        if suspects := [*filter(word.search, failed)] or ([] if working else failed):
+            blamed[name] = suspects[0]
+    return blamed
+
+
+def stopped_unfencing_device(cluster: ClusterState) -> str:
+    """Returns the device that must unfence a node before anything starts there, if a pasted status shows
+    that neither it nor any other resource runs. Otherwise returns an empty string."""
+    statuses = by_resource(cluster)
+    if not cluster.unshown or any(status.nodes for status in statuses):
+        return ""
+    return next((status.id for status in statuses if status.first.agent in UNFENCING_AGENTS), "")
 
 
 def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | Unknown) -> Finding:
@@ -181,7 +229,10 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
         if failure.logged:
             at = evidence(failure.log, " | ".join(failure.logged))
             note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
-            finding = finding.quoting(failure.node, quote_best_line(failure.logged))
+            # An agent's lines are already ranked, whereas those of a unit are in order of time.
+            ranked = not failure.log.startswith("journalctl")
+            best = quote_best_line(failure.logged[:1] if ranked else failure.logged)
+            finding = finding.quoting(failure.node, best)
             return finding._replace(notes=(note, *finding.notes))
     unexplained = {
         (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))

@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
 DISCARDED_MESSAGE = "cib-discarded"
-"""The kind of log line, in `facts/logs/messages.txt`, that reports a discarded CIB."""
+"""The kind of log line, in `facts/logs/messages/`, that reports a discarded CIB."""
 
 
 @rule(

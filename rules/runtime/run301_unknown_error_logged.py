@@ -1,15 +1,16 @@
 """# RUN301 unknown-error-logged
 
-Pasted log lines have an error that hadoctor does not know, and none that gives a reason.
+Pasted text has lines that look like trouble and that hadoctor does not know, and none that gives a reason.
 
 ## Why
 
-It is the best lead. Of a daemon, the first error is shown, as later ones tend to follow from it. Of an agent, it is the
-last one.
+Such a text cannot be called normal. A line looks like trouble if its level is warning or above, or if it has a word of
+failure, whichever program wrote it. The best lead is the earliest of the most severe lines, as later ones tend to follow
+from it. Of a resource's agent, it is the exit reason, or else its first complaint.
 
 ## When to ignore it
 
-If the cluster works. Some errors are harmless.
+If the cluster works. Many warnings, and some errors, are harmless.
 
 ## Bad
 
@@ -31,10 +32,11 @@ If the cluster works. Some errors are harmless.
 * the log levels of corosync, Pacemaker, sbd and the resource agents
 """
 
-from hadoctor.facts.logs.catalogue import explain_kind
-from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR
+from hadoctor.command import sh
+from hadoctor.facts.logs.events import MAX_UNREAD_LINES, UNKNOWN_AGENT_ERROR, is_unread
+from hadoctor.facts.logs.unread import Trouble, trouble_in
 from hadoctor.facts.node.log import Log
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._complaints import known_complaints, quote_complaint
@@ -51,28 +53,40 @@ def unknown_error_logged(log: Log) -> Findings:
         return
     # The finding for a failed action already quotes its agent.
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
-    for unknown_error in log.complaints:
-        meaning = (
-            explain_kind(unknown_error.kind, unknown_error.values)
-            if unknown_error.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
-            else None
-        )
-        if meaning and unknown_error.values.get("resource") not in failed:
-            # If a daemon went down right after the message, the message counts as the cause of that.
-            conditions = (
-                later.shows
-                for complaint, later in known
-                if 0 <= complaint.first - unknown_error.last <= EXIT_WINDOW_SECONDS
-            )
-            ended = next(
-                filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE
-            )
-            yield Finding(
-                meaning.says,
-                at=quote_complaint(unknown_error),
-                why="hadoctor does not know this message, so it may be harmless",
-                fix=guided(meaning.do),
-                layer="resources" if unknown_error.kind == UNKNOWN_AGENT_ERROR else "",
-                causes=ended,
-                shows=ended,
-            )
+    # Next to a known problem, mere warnings are most likely its consequences.
+    least = Trouble.FAILURE if known else Trouble.NONE
+    unread = [
+        complaint
+        for complaint in log.complaints
+        if is_unread(complaint)
+        and complaint.values.get("resource") not in failed
+        and (complaint.kind == UNKNOWN_AGENT_ERROR or trouble_in(complaint.line) >= least)
+    ]
+    if not unread:
+        return
+    lead, *others = unread[:MAX_UNREAD_LINES]
+    text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
+    # If a daemon went down right after the message, the message counts as the cause of that.
+    conditions = (
+        later.shows
+        for complaint, later in known
+        if 0 <= complaint.first - lead.last <= EXIT_WINDOW_SECONDS
+    )
+    ended = next(filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE)
+    if resource:
+        what = f"an error of the agent of '{resource}'"
+        command = sh("crm_resource --resource={} --force-check -V", resource)
+        advice = f"run the action by hand to see more: {command}"
+    else:
+        what = "this error" if trouble_in(lead.line) >= Trouble.ERROR else "this line"
+        advice = "read the lines before and after it, and search for the message"
+    yield Finding(
+        f"the best lead is {what}: {text}",
+        at=quote_complaint(lead),
+        notes=tuple(Note(quote_complaint(other), "also not understood") for other in others),
+        why="hadoctor does not know this message, so it may be harmless",
+        fix=guided(advice),
+        layer="resources" if resource else "",
+        causes=ended,
+        shows=ended,
+    )

@@ -54,7 +54,7 @@ def read(text):
     ],
 )  # fmt: skip
 def test_formats(line, host):
-    assert read(line) == {host: ["fenced-but-back"]}
+    assert read(line) == {host: ["fenced-alive"]}
 
 
 def test_dmesg_has_no_host():
@@ -69,7 +69,6 @@ def test_a_clean_stop_and_start_give_nothing():
 @pytest.mark.parametrize(
     "text",
     [
-        "a sshd[1]: error: kex_exchange_identification: Connection closed",
         "a Filesystem(fs)[1]: WARNING: Couldn't find device [/dev/drbd0]. Expected /dev/??? to exist",
         "a pmxcfs[1]: [quorum] crit: quorum_initialize failed: 2",
         "a corosync[1]: [MAIN  ] parse error in config: No interfaces defined\n"

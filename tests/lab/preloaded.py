@@ -95,7 +95,6 @@ def _load() -> None:
     all_rules()
     parser_for("corosync")
     catalogue.message_kinds()
-    catalogue.cause_kinds()
 
 
 def _serve() -> list[str]:

@@ -10,6 +10,8 @@ from typing import NamedTuple
 
 import pytest
 
+from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.options import Options
 from tests.diagnosis.history.test_corpus import seconds
 
 from .codes import only_with_all
@@ -25,6 +27,11 @@ ALICE = "useradd alice; echo 'alice ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/al
 SUDO = "runuser -u alice -- sudo"
 CHATTER = "while sleep 0.5; do logger alive; done"
 """Only the lines of other programs tell a paused corosync from a dead node."""
+HEALTHY_OUTPUT = (
+    "journalctl --no-pager",
+    "cat /var/log/pacemaker/pacemaker.log",
+    "crm_mon -1 -r; corosync-quorumtool -s; corosync-cfgtool -s",
+)
 TOLERANCE = 2.0
 LIMIT = 90.0
 
@@ -53,7 +60,13 @@ def quiet(cluster):
 
 
 @pytest.fixture(scope="module")
-def truths(cluster, quiet):
+def boot_output(cluster):
+    """What each of HEALTHY_OUTPUT prints before anything has happened."""
+    return {command: cluster["n1"].sh(command, timeout=LIMIT).out for command in HEALTHY_OUTPUT}
+
+
+@pytest.fixture(scope="module")
+def truths(cluster, quiet, boot_output):
     """Three incidents, all on the same node."""
     old = holder(cluster.nodes[0])
     node = next(one for one in cluster.nodes if one.name != old)
@@ -141,6 +154,14 @@ def assert_told(found, truths):
 def test_an_orderly_start_is_no_incident(quiet):
     assert quiet.code == 0, quiet
     assert "n1, n2 and n3" in quiet.out
+
+
+@pytest.mark.parametrize("command", HEALTHY_OUTPUT)
+def test_the_logs_and_status_of_a_boot_are_normal(boot_output, command, tmp_path, capsys):
+    (tmp_path / "paste.txt").write_text(boot_output[command])
+    with pytest.raises(SystemExit) as ended:
+        run_diagnose(Options(paths=(), no_config=True), None, [f"{tmp_path}/paste.txt"])
+    assert ended.value.code == 0, capsys.readouterr().out
 
 
 def test_from_all_nodes(cluster, truths):

@@ -249,7 +249,9 @@ def logged_events(node: CollectedNode) -> list[log_events.Event]:
     return [
         event
         for origin, text in node.logs.items()
-        for event in log_events.read_events(origin, cluster_records(node, text, clues()), node.zone)
+        for event in log_events.read_events(
+            origin, cluster_records(node, text, clues("node")), node.zone
+        )
     ]
 
 

@@ -110,7 +110,7 @@ def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt |
     """Yields the name of each log, with an excerpt from it or the reason why it cannot be read."""
     # The times are whole seconds because they become part of a command line, by which a recorded answer is
     # looked up.
-    begin, since, wanted = int(period.now - LOOKBACK_SECONDS), int(period.since), clues()
+    begin, since, wanted = int(period.now - LOOKBACK_SECONDS), int(period.since), clues("node")
     if runs_systemd(world):
         recent = world.on_node(read_journal, since, 0, MATCHES, LOG_LINES, wanted)
         if isinstance(recent, LogExcerpt):

@@ -7,4 +7,4 @@
 * `resources/` explains why resources failed or moved, and links that to the lost nodes.
 
 An event is a log line that matches a known message. Its kind, such as "ring", and its fields are defined
-with example lines in facts/logs/messages.txt and facts/logs/history/: search there for `kind: ring`."""
+with example lines in facts/logs/messages/: search there for `kind: ring`."""

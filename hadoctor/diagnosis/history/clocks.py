@@ -1,6 +1,6 @@
 """Puts the logs of all nodes on one clock, and gives each node one name.
 
-The kinds of events, such as "ring", are defined in facts/logs/messages.txt and facts/logs/history/."""
+The kinds of events, such as "ring", are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 

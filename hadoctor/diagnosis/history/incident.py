@@ -1,7 +1,7 @@
 """The data types for incidents, and the merged log events from which they are built.
 
 All times are seconds since the epoch, on one common clock. The kinds of events and their fields are defined
-in facts/logs/messages.txt and facts/logs/history/."""
+in facts/logs/messages/."""
 
 from __future__ import annotations
 
@@ -110,6 +110,14 @@ class Skew(NamedTuple):
     """The lines in which two nodes logged the same event, and from which the offset was measured."""
 
 
+class Lead(NamedTuple):
+    """A log line that looks like trouble, but belongs to no incident."""
+
+    time: float
+    node: str
+    text: str
+
+
 class History(NamedTuple):
     """The incidents in the logs of a cluster."""
 
@@ -128,6 +136,8 @@ class History(NamedTuple):
     complete: bool = True
     """False if lines may be missing or were not understood. No incident then says that something did not
     happen."""
+    leads: tuple[Lead, ...] = ()
+    """If there is no incident: the lines that say that the period was not quiet, the best lead first."""
 
 
 # Merging the log events of all nodes.

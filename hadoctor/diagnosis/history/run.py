@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from hadoctor.collect.logs.hosts import Logs, Period
 from hadoctor.diagnosis.history.clocks import align_clocks, with_cluster_names
-from hadoctor.diagnosis.history.incident import History, Incident, merge_events, sudo_commands
+from hadoctor.diagnosis.history.incident import History, Incident, Lead, merge_events, sudo_commands
 from hadoctor.diagnosis.history.nodes import find_losses, incidents_without_loss
 from hadoctor.diagnosis.history.nodes.splits import EventIndex
 from hadoctor.diagnosis.history.resources import Adviser, IncidentFormatter
@@ -14,7 +14,8 @@ from hadoctor.diagnosis.history.resources.chains import build_chains
 from hadoctor.diagnosis.history.resources.changes import ChangeIndex
 from hadoctor.diagnosis.history.resources.evidence import FailureEvidence, ServiceTimeline
 from hadoctor.diagnosis.history.resources.operations import read_operations, read_plans
-from hadoctor.facts.logs.events import NodeLog
+from hadoctor.facts.logs.events import MAX_UNREAD_LINES, NodeLog, find_complaints, may_hide_events
+from hadoctor.facts.logs.unread import trouble_in
 
 _FENCE_DEVICE_WORDS = ("fenc", "stonith", "sbd", "ipmi")
 """Parts of resource names that suggest a fence device, for devices that the logs do not identify as
@@ -85,14 +86,15 @@ class PeriodNotCoveredError(Exception):
         self.whole = full_history
 
 
-def history_of_period(
-    logs: Logs, period: Period, current_time: float, complete: bool = True
-) -> History:
-    """Returns the incidents that overlap `period`, each from its beginning.
+def history_of_period(logs: Logs, period: Period, current_time: float) -> History:
+    """Returns the incidents that overlap `period`, each from its beginning, or else its leads.
 
     Incidents whose evidence was partly skipped are left out. Raises PeriodNotCoveredError if the logs do
     not overlap the period."""
-    full_history = build_history(logs.nodes, complete)
+    complaints = (complaint for log in logs.nodes for complaint in find_complaints(log.records))
+    full_history = build_history(
+        logs.nodes, not logs.damaged and not any(map(may_hide_events, complaints))
+    )
     # A period that is given as a length counts back from now. Any other one is taken relative to the end of
     # the logs.
     ends_now = bool(period.length)
@@ -114,7 +116,25 @@ def history_of_period(
         if incident.end >= since and incident.start <= until
     )
     incidents = tuple(incident for incident in within if _has_complete_logs(incident, logs))
-    return full_history._replace(incidents=incidents, first=first, last=last)
+    leads = () if incidents else _find_leads(logs.nodes, since, until)
+    # Lines that were not understood say nothing about a period that has none of them.
+    complete = full_history.complete if incidents else not (leads or logs.damaged)
+    return full_history._replace(
+        incidents=incidents, first=first, last=last, complete=complete, leads=leads
+    )
+
+
+def _find_leads(logs: Sequence[NodeLog], since: float, until: float) -> tuple[Lead, ...]:
+    """Returns the lines of a period that `hadoctor diagnose` would report if they were pasted, the earliest
+    of the most severe first."""
+    leads = [
+        Lead(complaint.last, log.node, complaint.line)
+        for log in logs
+        for complaint in find_complaints([record for record in log.records if record.time >= since])
+        if complaint.first <= until
+    ]
+    leads.sort(key=lambda lead: (-trouble_in(lead.text), lead))
+    return tuple(dict.fromkeys(leads))[:MAX_UNREAD_LINES]
 
 
 def _has_complete_logs(incident: Incident, logs: Logs) -> bool:

@@ -1,29 +1,32 @@
-"""The catalogue of known log messages, and their explanations.
-
-* `messages.txt` describes the file format, and has the messages that every node is searched for.
-* `causes/` has the many messages that explain a failure. It is only read when there is a failure.
-* `history/` has the messages that only `hadoctor history` needs.
-* `changes.txt` has the messages about changes to a node."""
+"""The catalogue of known log messages, the one function that matches a line against it, and the
+explanations of the messages. The entries are in `messages/`, whose README describes the format."""
 
 from __future__ import annotations
 
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping
-from functools import cache, partial, reduce
+from functools import cache, lru_cache, partial, reduce
+from itertools import islice
 from operator import or_
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts.logs.records import LINE_MAX
+from hadoctor.facts.logs.scan import SAMPLE
+from hadoctor.facts.logs.unread import CLUSTER_CLUES, TROUBLE_CLUES
 from hadoctor.phrase import listed
 from hadoctor.util.package_data import list_folder, read_text
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.records import SearchKey
 
-_FOLDER = os.path.dirname(__file__)
+Use = Literal["node", "cause", "history", "change"]
+"""Who looks for a kind of message; see `use` in `messages/README.txt`."""
+
+_FOLDER = os.path.join(os.path.dirname(__file__), "messages")
+_DIGITS = dict.fromkeys(b"0123456789")
 _ESCAPE_OR_CLASS = r"\\.|\[\^?\]?(?:\\.|[^]\\])*\]"
 """Matches an escaped character or a character class. Parentheses in these do not form a group."""
 
@@ -59,15 +62,19 @@ class Wording(NamedTuple):
 class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
 
-    `event` is the entry's `kind:`. The other fields are named after its keys, which the header of
-    `messages.txt` explains in full."""
+    `event` is the entry's `kind:`. The other fields are named after its keys, which
+    `messages/README.txt` explains in full."""
 
     event: str
     name: str
     """The name of the symptom; by default the same as `event`."""
     wordings: list[Wording]
+    use: str = "cause"
+    """Who looks for it: one or more values of `Use`."""
+    harmless: bool = False
+    """Whether it only looks like trouble."""
     quotes: bool = False
-    """Whether the message quotes another program, so that later entries do not apply to the line."""
+    """Whether the message quotes another program, so that other entries do not apply to the line."""
     context: int = 0
     """How many lines before the message are read to find what corosync logged last."""
     meaning: str = ""
@@ -122,32 +129,39 @@ class MessageKind(NamedTuple):
 
 
 @cache
-def message_kinds(*, history: bool = False) -> dict[str, MessageKind]:
-    """Returns the entries of `messages.txt` by event name.
+def message_kinds(*uses: Use) -> dict[str, MessageKind]:
+    """Returns the entries that have one of these uses, by event name; all entries if no use is named.
+    Entries that quote another program come first."""
+    if uses:
+        kinds = message_kinds().items()
+        return {name: kind for name, kind in kinds if not set(uses).isdisjoint(kind.use.split())}
+    texts = (read_text(os.path.join(_FOLDER, file)) for file in list_folder(_FOLDER))
+    entries = (_parse_entry(block) for text in texts for block in text.split("\nkind: ")[1:])
+    return {kind.event: kind for kind in sorted(entries, key=lambda kind: not kind.quotes)}
 
-    With `history`, the entries of `history/` are included. An entry there with a known name adds wordings
-    to the known entry."""
-    if not history:
-        return {kind.event: kind for kind in _read_file(os.path.join(_FOLDER, "messages.txt"))}
-    by_event = dict(message_kinds())
-    for kind in _read_folder("history"):
-        base = by_event.get(kind.event)
-        by_event[kind.event] = (
-            base._replace(wordings=kind.wordings + base.wordings) if base else kind
-        )
-    return by_event
+
+def match_line(line: str, use: Use) -> Iterator[tuple[MessageKind, dict[str, str]]]:
+    """Yields the kinds of message that a line is, each with its values, in the order of the catalogue."""
+    for kind in _candidate_kinds(line.translate(_DIGITS).lower(), use):
+        if (values := kind.values(line)) is not None:
+            yield kind, values
+            if kind.quotes:
+                return
+
+
+@lru_cache(maxsize=4096)
+def _candidate_kinds(line: str, use: Use) -> list[MessageKind]:
+    """Returns the kinds whose clues occur in a line without its digits. Cached, as logs are repetitive."""
+    names = dict.fromkeys(name for clue, name in _clues_without_digits(use) if clue in line)
+    return [message_kinds()[name] for name in names]
 
 
 @cache
-def cause_kinds() -> dict[str, MessageKind]:
-    """Returns the entries of `causes/` by event name. If several match a line, the first one counts."""
-    return {kind.event: kind for kind in _read_folder("causes")}
-
-
-@cache
-def change_kinds() -> list[MessageKind]:
-    """Returns the entries of `changes.txt`. If several match a line, the first one counts."""
-    return _read_file(os.path.join(_FOLDER, "changes.txt"))
+def _clues_without_digits(use: Use) -> list[tuple[str, str]]:
+    kinds = message_kinds(use).items()
+    return [
+        (wording.clue.translate(_DIGITS), name) for name, kind in kinds for wording in kind.wordings
+    ]
 
 
 @cache
@@ -158,50 +172,46 @@ def kind_of_symptom(name: str) -> MessageKind | None:
     )
 
 
-def clues() -> dict[str, int]:
+def clues(*uses: Use) -> dict[str, int]:
     """Returns the clue of every wording with its number of context lines, for `records.find_clue_lines`."""
-    return {
-        wording.clue: kind.context for kind in message_kinds().values() for wording in kind.wordings
-    }
+    kinds = sorted(message_kinds(*uses).values(), key=lambda kind: kind.context)
+    return {wording.clue: kind.context for kind in kinds for wording in kind.wordings}
 
 
 @cache
-def search_keys(*, history: bool) -> list[SearchKey]:
-    """Returns the search keys of every wording, for `records.matching_keys`."""
-    return [
-        (
-            re.sub("[0-9]", "", wording.clue),
-            wording.needs if history else [],
-            kind.event,
-            kind.context,
-        )
-        for kind in message_kinds(history=history).values()
+def search_keys(*, pasted: bool = False) -> list[SearchKey]:
+    """Returns the search keys with which `scan.Scanner` finds the lines for `hadoctor history`: its own
+    messages, those that take others back, and samples of the cluster's other lines that look like trouble.
+    With `pasted`, the samples are of all programs, and include the messages that name a cause."""
+    kinds = message_kinds().values()
+    named = " ".join(f"{kind.until} {kind.unless} {kind.then} {kind.undone}" for kind in kinds)
+    wanted = {*message_kinds("history"), *named.split()}
+    keys = [
+        (wording.clue.translate(_DIGITS), wording.needs, kind.event, kind.context)
+        for kind in kinds
+        if kind.event in wanted
         for wording in kind.wordings
     ]
+    sampled = [*TROUBLE_CLUES, *(clues("cause") if pasted else ())]
+    needs = [] if pasted else [CLUSTER_CLUES]
+    return [*keys, *((clue.translate(_DIGITS), needs, SAMPLE, 0) for clue in sampled)]
 
 
 @cache
 def vocabulary() -> set[str]:
     """Returns the words by which messages are recognised. When facts are saved, these words are not masked,
     even if a password happens to equal one of them."""
-    patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in message_kinds().values()))
+    patterns = re.sub(
+        r"\\.", " ", " ".join(kind.pattern for kind in message_kinds("node").values())
+    )
     lines = " ".join(
         line
-        for kind in message_kinds().values()
+        for kind in message_kinds("node").values()
         for wording in kind.wordings
         for line, _ in wording.samples
     )
     words = set(re.findall(r"\w{4,}", patterns.lower()))
     return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
-
-
-def _read_folder(name: str) -> list[MessageKind]:
-    folder = os.path.join(_FOLDER, name)
-    return [kind for file in list_folder(folder) for kind in _read_file(os.path.join(folder, file))]
-
-
-def _read_file(path: str) -> list[MessageKind]:
-    return list(map(_parse_entry, read_text(path).split("\nkind: ")[1:]))
 
 
 def _parse_entry(block: str) -> MessageKind:
@@ -263,13 +273,12 @@ def explain_message(message: str, resource: str = "", node: str = "") -> Message
     """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
     message names a cause."""
     message = message[:LINE_MAX]
-    # `messages.txt` describes the daemons, so it is not applied to the message of an agent. Otherwise an
-    # agent that cannot decrypt something would be taken for a problem with corosync's key.
-    daemon_kinds = () if resource else message_kinds().values()
-    logged = ((kind, kind.values(message)) for kind in daemon_kinds if kind.causes)
-    for kind, values in (*match_cause(message), *logged):
+    # The messages that nodes are searched for describe the daemons, so they do not apply to an agent.
+    # Otherwise an agent that cannot decrypt something would be taken for a problem with corosync's key.
+    of_daemons = () if resource else match_line(message, "node")
+    for kind, values in (*islice(match_line(message, "cause"), 1), *of_daemons):
         # A kind with `then` counts only if a second message follows, which a single line cannot show.
-        if values is not None and kind.causes and not kind.then:
+        if kind.causes and not kind.then:
             return explain_kind(
                 kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
             )
@@ -283,27 +292,13 @@ def explain_kind(
 
     The result is None if the kind has no `says` text, or if only another release of hadoctor knows it.
     `nodes` has the node names by ID."""
-    kind = message_kinds().get(name) or cause_kinds().get(name)
+    kind = message_kinds().get(name)
     if kind is None or not kind.says:
         return None
     says = _fill_template(kind.says, values, nodes or {}, quote=False)
     do = _fill_template(kind.do, values, {}, quote=True)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
     return MessageExplanation(kind.name, says, do, caused, shown, kind.owned)
-
-
-def match_cause(line: str) -> Iterator[tuple[MessageKind, dict[str, str]]]:
-    """Yields the first entry in `causes/` that matches the line, if any, with its values."""
-    lowered = line.lower()
-    for clue, kind in _cause_clues():
-        if clue in lowered and (values := kind.values(line)) is not None:
-            yield kind, values
-            return
-
-
-@cache
-def _cause_clues() -> list[tuple[str, MessageKind]]:
-    return [(wording.clue, kind) for kind in cause_kinds().values() for wording in kind.wordings]
 
 
 def _parse_conditions(names: str) -> Condition:

@@ -6,21 +6,21 @@ import re
 from bisect import bisect_left
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.facts.logs.catalogue import (
     MessageExplanation,
     MessageKind,
-    cause_kinds,
+    Use,
     explain_kind,
     explain_message,
     kind_of_symptom,
-    match_cause,
+    match_line,
     message_kinds,
-    search_keys,
 )
-from hadoctor.facts.logs.records import Record, matching_keys, wall_time
+from hadoctor.facts.logs.records import Record, wall_time
+from hadoctor.facts.logs.unread import Trouble, after_level, states_level, trouble_in
 from hadoctor.util.secrets import mask_secrets
 
 __all__ = [
@@ -50,7 +50,6 @@ CONTEXT_LINES = 2
 consequence, such as "Can't initialize TOTEM layer"."""
 STARTS_AND_EXITS = ("corosync", "stopped", "exited")
 """The kinds of events for a start, a normal stop and a failure of corosync."""
-_DIGITS = b"0123456789"
 _COROSYNC_MESSAGE = re.compile(r"\[[A-Z]+ *\] (.*)")
 
 
@@ -88,7 +87,7 @@ def read_events(
         before = tuple(last_lines)
         if corosync_line := _COROSYNC_MESSAGE.search(line):
             last_lines.append(corosync_line[1].strip())
-        for kind, masked_line, matched in _match_kinds(line, history):
+        for kind, masked_line, matched in _masked_matches(line, "history" if history else "node"):
             values = dict(matched)
             # The scheduler logs old failures again whenever it runs. Such a line states when the failure
             # happened, and that time is used, so that the failure does not look new.
@@ -109,33 +108,18 @@ def read_events(
 
 
 @lru_cache(maxsize=2048)
-def _match_kinds(line: str, history: bool) -> list[tuple[MessageKind, str, Mapping[str, str]]]:
+def _masked_matches(line: str, use: Use) -> list[tuple[MessageKind, str, Mapping[str, str]]]:
     """Returns the kinds that match a line, each with the masked line and its values.
 
     The cache helps because, in the journal and in syslog, a repeated message is the same `line` each
     time."""
-    matches: list[tuple[MessageKind, str, Mapping[str, str]]] = []
-    masked_line = ""
-    for kind in _candidate_kinds(line.encode("utf-8", "replace").translate(None, _DIGITS), history):
-        # The values must come from the masked line. Masking is slow, and most lines with a clue do not
-        # match, so a line is matched first, and matched again only if masking has changed it.
-        if (values := kind.values(line)) is not None and (
-            masked_line := masked_line or _mask_secrets(line)
-        ) != line:
-            values = kind.values(masked_line)
-        if values is not None:
-            matches.append((kind, masked_line, values))
-            if kind.quotes:
-                break
-    return matches
-
-
-@lru_cache(maxsize=2048)
-def _candidate_kinds(line: bytes, history: bool) -> list[MessageKind]:
-    """Returns the kinds whose clues occur in a line without its digits. Cached, as logs are repetitive."""
-    keys = matching_keys(search_keys(history=history), line.decode().lower())
-    # `key[2]` is the name of the kind: see `SearchKey`.
-    return [message_kinds(history=history)[name] for name in dict.fromkeys(key[2] for key in keys)]
+    # The values must come from the masked line. Masking is slow, and most lines do not match, so a line is
+    # matched first, and matched again only if masking has changed it.
+    matches = list(match_line(line, use))
+    masked_line = _mask_secrets(line) if matches else line
+    if masked_line != line:
+        matches = list(match_line(masked_line, use))
+    return [(kind, masked_line, values) for kind, values in matches]
 
 
 def quotable(line: str, limit: int = MAX_KEPT_LENGTH) -> str:
@@ -143,6 +127,7 @@ def quotable(line: str, limit: int = MAX_KEPT_LENGTH) -> str:
     return _mask_secrets(line)[:limit]
 
 
+@lru_cache(maxsize=2048)
 def _mask_secrets(line: str) -> str:
     return mask_secrets(line.encode("utf-8", "replace")).decode("utf-8", "replace")
 
@@ -153,10 +138,14 @@ def _mask_secrets(line: str) -> str:
 RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
 UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
-"""The kinds for errors that the catalogue cannot explain, and that are only offered as hints."""
+"""The kinds for lines that look like trouble, but that the catalogue cannot explain."""
+MAX_UNREAD_LINES = 5
+MAX_UNREAD_PER_PROGRAM = 3
+"""How many such lines are quoted, in all and of one program. The same limit applies to each agent."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
 expected, as in a probe."""
+_BLANKED_NAME = re.compile(r"(?i)[x*#?._-]{3,}|[<[].*[]>]")
 _RESOURCE = (
     r"\b\w{1,40}\(([\w.-]{1,200})(?::\d+)?\)(?:\[\d+\])?:\s"
     r"|(?<![\w.-])([\w.-]{1,200})_(?:start|stop|monitor|promote|demote)_\d+(?::\d+:stderr|\[)"
@@ -181,23 +170,26 @@ class Complaint(NamedTuple):
     """Seconds since the epoch, as if the log were in UTC; 0 if it has no times."""
 
 
-def find_complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Complaint, ...]:
-    """Returns the problems that pasted lines report. `events` are the events that `messages.txt` matches in
-    the same records."""
-    catalogue = {**message_kinds(), **cause_kinds()}
-    understood = {event.line for event in events if catalogue[event.kind].says}
-    timeline = [
-        event
-        for event in _cause_events(records)
-        if event.kind != UNKNOWN_ERROR or event.line not in understood
-    ]
-    timeline = sorted((*events, *timeline), key=lambda event: event.time)
+def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ()) -> list[Complaint]:
+    """Returns the problems that log lines report: the known ones in order of time, and then the lines that
+    look like trouble, the best lead first. `strangers` are lines of programs that the catalogue is not
+    about."""
+    catalogue = message_kinds()
+    timeline = sorted(
+        (
+            event._replace(time=record.time, number=position)
+            for position, record in enumerate(records)
+            for event in _line_events(record.line)
+        ),
+        key=lambda event: event.time,
+    )
     last_position = {event.kind: number for number, event in enumerate(timeline)}
     times: dict[str, list[float]] = {}
     for event in timeline:
         times.setdefault(event.kind, []).append(event.time)
     cancelled = set(_cancelled_positions(timeline, catalogue))
     groups: dict[tuple[str, str], list[Event]] = {}
+    accounted: set[int] = set()
     for number, event in enumerate(timeline):
         kind = catalogue[event.kind]
         resolved = any(last_position.get(name, -1) > number for name in kind.until.split())
@@ -206,17 +198,99 @@ def find_complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple
             for name in kind.unless.split()
         )
         unconfirmed = kind.then and not _was_logged(times, kind.then, event.time, event)
-        if kind.says and not (resolved or expected or unconfirmed or number in cancelled):
+        if kind.says or kind.harmless or resolved or expected:
+            accounted.add(event.number)
+        if kind.says and not (
+            resolved or expected or unconfirmed or number in cancelled or _is_expected(event, kind)
+        ):
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
+    unread = [record for position, record in enumerate(records) if position not in accounted]
+    unread += (record for record in strangers if not _is_harmless(record.line))
     # Several lines repeat what an agent said, but only some of them name its resource. If a kind has a
     # group with a resource, its group without one is a duplicate, and is dropped.
     named = {name for name, subject in groups if subject}
     groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
     summaries = (_summarize_events(catalogue[name], group) for (name, _), group in groups.items())
-    return tuple(
-        summary for summary in summaries if summary.times >= catalogue[summary.kind].enough
+    known = [summary for summary in summaries if summary.times >= catalogue[summary.kind].enough]
+    return [*known, *_unread_complaints(unread)]
+
+
+def is_unread(complaint: Complaint) -> bool:
+    """Returns whether a complaint only quotes a line that looks like trouble."""
+    return complaint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
+
+
+def may_hide_events(complaint: Complaint) -> bool:
+    """Returns whether a complaint quotes an error that no entry of the catalogue matches, so that it may
+    report anything."""
+    line = complaint.line
+    return (
+        complaint.kind == UNKNOWN_ERROR
+        and trouble_in(line) > Trouble.WARNING
+        and not _line_events(line)
     )
+
+
+def is_understood(line: str) -> bool:
+    """Returns whether the catalogue knows a line, or its program says how severe it is."""
+    return states_level(line) or bool(_line_events(line))
+
+
+def _is_harmless(line: str) -> bool:
+    return any(message_kinds()[event.kind].harmless for event in _line_events(line))
+
+
+def _is_expected(event: Event, kind: MessageKind) -> bool:
+    return kind.use == "cause" and not kind.warns and bool(re.search(_NO_ERROR, event.line))
+
+
+def _unread_complaints(records: Sequence[Record]) -> list[Complaint]:
+    """Returns the lines that look like trouble, the earliest of the most severe first. The lines of a
+    resource's agent stay together, in the order of `_rank_run`."""
+    distinct: dict[str, Record] = {}
+    for record in sorted(records, key=lambda record: record.time or float("inf")):
+        distinct.setdefault(re.sub(r"\d+", "", record.line), record)
+    runs: dict[tuple[str, str], dict[_AgentLine, Record]] = {}
+    leads: list[tuple[Trouble, Record, list[Complaint]]] = []
+    for record in distinct.values():
+        trouble = trouble_in(record.line)
+        if _EXIT_REASON in record.line:
+            trouble = Trouble.ERROR
+        if said := _parse_agent_line(record):
+            # Standard error is full of chatter, so it counts only by its words.
+            if said.is_reason or (trouble_in(said.text) if said.is_stderr else trouble):
+                runs.setdefault((said.resource, said.pid), {})[said] = record
+        elif trouble:
+            leads.append((trouble, record, []))
+    worst_runs: dict[str, tuple[Trouble, Record, list[Complaint]]] = {}
+    for (resource, _), run in runs.items():
+        has_error = any(said.is_reason or (said.is_error and not said.is_stderr) for said in run)
+        trouble = Trouble.ERROR if has_error else Trouble.WARNING
+        if resource not in worst_runs or trouble > worst_runs[resource][0]:
+            quotes = [
+                _quote(UNKNOWN_AGENT_ERROR, run[said], said.text, resource)
+                for said in _rank_run(list(run))
+            ]
+            worst_runs[resource] = trouble, next(iter(run.values())), quotes
+    order = {id(record): position for position, record in enumerate(distinct.values())}
+    leads = sorted((*leads, *worst_runs.values()), key=lambda lead: (-lead[0], order[id(lead[1])]))
+    quoted: Counter[str] = Counter()
+    complaints: list[Complaint] = []
+    for _, record, quotes in leads:
+        if quotes:
+            complaints += quotes
+        elif quoted.total() < MAX_UNREAD_LINES and quoted[record.program] < MAX_UNREAD_PER_PROGRAM:
+            quoted[record.program] += 1
+            complaints.append(
+                _quote(UNKNOWN_ERROR, record, strip_log_prefix(after_level(record.line)))
+            )
+    return complaints[: MAX_UNREAD_LINES * MAX_QUOTED_LINES]
+
+
+def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complaint:
+    values = {"text": quotable(text), **({"resource": resource} if resource else {})}
+    return Complaint(kind, quotable(record.line.strip()), values, 1, record.time, record.time)
 
 
 def _cancelled_positions(
@@ -235,26 +309,30 @@ def _cancelled_positions(
                 pending.clear()
 
 
-def _cause_events(records: Iterable[Record]) -> Iterator[Event]:
-    # Logs are repetitive, so each distinct line is parsed only once.
-    read = cache(_cause_event)
-    for record in records:
-        if event := read(record.line):
-            yield event._replace(time=record.time)
+@lru_cache(maxsize=4096)
+def _line_events(line: str) -> list[Event]:
+    """Returns the events of a line without their time: the first cause that it names, and every other kind
+    that it matches. Cached, as logs are repetitive."""
+    events: dict[str, Event] = {}
+    for kind, masked_line, values in _masked_matches(line, "cause")[:1]:
+        if named := re.search(_RESOURCE, masked_line):
+            values = {"resource": named[named.lastindex or 0], **values}
+        events[kind.event] = _short_event(kind, masked_line, values)
+    for kind, masked_line, values in _masked_matches(line, "history"):
+        # For a kind that is also a cause, the choice above stands.
+        if "cause" not in kind.use or not kind.says:
+            events.setdefault(kind.event, _short_event(kind, masked_line, values))
+    # The kinds of a node come first, as they are about the line as a whole.
+    return sorted(events.values(), key=lambda event: event.kind not in message_kinds("node"))
 
 
-def _cause_event(line: str) -> Event | None:
-    # Masking is slow, so only lines that match are masked, and then read again.
-    for unmasked, _ in match_cause(line):
-        if re.search(_NO_ERROR, line) and not unmasked.warns:
-            break
-        masked_line = quotable(line, len(line)).strip()
-        for kind, values in match_cause(masked_line):
-            if named := re.search(_RESOURCE, masked_line):
-                values.setdefault("resource", named[named.lastindex or 0])
-            short = {key: quotable(value) for key, value in values.items()}
-            return Event(kind.event, 0, quotable(masked_line), "", short)
-    return None
+def _short_event(kind: MessageKind, masked_line: str, values: Mapping[str, str]) -> Event:
+    known = {
+        key: value[:MAX_KEPT_LENGTH]
+        for key, value in values.items()
+        if key != "where" or not _BLANKED_NAME.fullmatch(value)
+    }
+    return Event(kind.event, 0, masked_line.strip()[:MAX_KEPT_LENGTH], "", known)
 
 
 def _was_logged(
@@ -267,9 +345,11 @@ def _was_logged(
 
 
 def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
-    # After the first unknown error, the others tend to be its consequences.
-    shown = group[0] if kind.event == UNKNOWN_ERROR else group[-1]
-    values = dict(shown.values)
+    shown = group[-1]
+    # Each daemon tells other details of the same failure.
+    details = group if "resource" in shown.values else ()
+    alike = (event for event in details if shown.time - event.time <= SAME_EVENT_SECONDS)
+    values = {key: value for event in (*alike, shown) for key, value in event.values.items()}
     if kind.then:
         # Such a kind lists the values of all lines from its last minute, at most eight for each name.
         together = [event for event in group if shown.time - event.time <= RELATED_SECONDS]
@@ -283,7 +363,7 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
         for number, event in enumerate(group)
     }
     count = max(Counter(moment[1:] for moment in moments).values())
-    if kind.event == UNKNOWN_ERROR or kind.then:
+    if kind.then:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
     return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 
@@ -298,7 +378,20 @@ MAX_FAILURE_DELAY = 300.0
 while, and a monitor notices a failure late."""
 FINAL_SECONDS = 5.0
 """A service logs why it gives up within this many seconds before it ends."""
-_ERROR = re.compile(r"(?:ERROR|CRIT): *(.*)")
+_AGENT_LOG = re.compile(
+    r"\w\(([\w.-]{1,200})(?::\d+)?\)(?:\[(\d+)\])?:\s+(?:2[\d/]{9}_[\d:]{8} )?"
+    r"(ERROR|CRIT|WARNING): *(.*)"
+)
+_STDERR_LOG = re.compile(
+    r"(?<![\w.-])([\w.-]{1,200})(?::\d+)?_([a-z]+|migrate_\w{2,4})_\d+"
+    r"(?:\[(\w+)\] error output|:(\w+):stderr) \[ (.*) \]"
+)
+_REPEATED_REASON = re.compile(
+    r"(?<![\w.-])([\w.-]{1,200})_[a-z]+_\d+@\S+ output \[ ocf-exit-reason:(.*) \]"
+    r"|^Operation \S{1,40} for ([\w.-]{1,200})\S{0,4} \(\S{1,200}\)"
+    r" returned [1-79]\d? \([^:()]{1,60}: (\S.*)\)"
+)
+"""Matches a resource and its exit reason, as the controller logs them or as crm_resource prints them."""
 _UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
 _UNIT_STARTS = re.compile(r"Start(?:ing|ed) ")
 _EXIT_REASON = "ocf-exit-reason:"
@@ -307,16 +400,46 @@ _EXIT_REASON = "ocf-exit-reason:"
 class _AgentLine(NamedTuple):
     """A line from an agent. `is_error` is false for a warning."""
 
+    resource: str
     pid: str
     text: str
-    is_error: bool
+    is_error: bool = True
+    is_stderr: bool = False
+    is_reason: bool = False
+    task: str = ""
+    """The action; empty if the line does not say."""
+
+
+def _parse_agent_line(record: Record) -> _AgentLine | None:
+    """Parses an error or warning of an agent. An agent logs under its own name, and the executor logs its
+    standard error."""
+    if match := _STDERR_LOG.search(record.line):
+        text, is_reason = match[5].removeprefix(_EXIT_REASON).strip(), _EXIT_REASON in match[5]
+        said = _AgentLine(match[1], match[3] or match[4], text, True, True, is_reason, match[2])
+        return said if text not in ("", "-- empty --") else None
+    if match := _REPEATED_REASON.search(record.line):
+        return _AgentLine(match[1] or match[3], "", match[2] or match[4], is_reason=True)
+    if match := _AGENT_LOG.search(record.line):
+        return _AgentLine(match[1], match[2] or record.pid, match[4].strip(), match[3] != "WARNING")
+    return None
+
+
+def _rank_run(run: Sequence[_AgentLine]) -> list[_AgentLine]:
+    """Returns the most telling lines of one run of an agent: its exit reason, then its own messages from
+    the first on, and standard error last. Later messages tend to be consequences."""
+    ranked = sorted(run, key=lambda line: (not line.is_reason, line.is_stderr))
+    by_text = {line.text: line for line in reversed(ranked)}
+    telling = [line for line in ranked if by_text[line.text] is line]
+    return ([line for line in telling if not _HARMLESS.search(line.text)] or telling)[
+        :MAX_QUOTED_LINES
+    ]
 
 
 def agent_failure_lines(
     records: Iterable[Record], resource: str, task: str, reason: str
 ) -> tuple[str, ...]:
-    """Returns the errors that the agent logged before its exit reason, or else its last warning. Only the
-    first failed run in `records` is used."""
+    """Returns what the agent logged besides its exit reason, the most telling line first. Only the first
+    failed run in `records` is used."""
     runs: dict[str, list[_AgentLine]] = {}
     for line in _agent_lines(records, resource, task):
         runs.setdefault(line.pid, []).append(line)
@@ -331,8 +454,11 @@ def agent_failure_lines(
         if any(is_reason(line) if reason else line.is_error for line in run)
     )
     lines = [line for line in next(failed, []) if not is_reason(line)]
-    errors = list(dict.fromkeys(line.text for line in lines if line.is_error))
-    return tuple(map(quotable, errors[-MAX_QUOTED_LINES:] or [line.text for line in lines[-1:]]))
+    # A program ends its output with the error, after any usage text or traceback.
+    stderr = [line for line in lines if line.is_stderr and not _HARMLESS.search(line.text)]
+    best = sorted(stderr[-MAX_QUOTED_LINES:], key=lambda line: not _SYSTEM_ERROR.search(line.text))
+    own = [line for line in lines if not line.is_stderr]
+    return tuple(quotable(line.text) for line in _rank_run([*own, *best]))
 
 
 def agent_timeout_lines(records: Sequence[Record], resource: str, task: str) -> tuple[str, ...]:
@@ -349,23 +475,9 @@ def agent_timeout_lines(records: Sequence[Record], resource: str, task: str) -> 
 
 
 def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterator[_AgentLine]:
-    """Yields the errors and warnings of a resource's agent. An agent logs under its own name, and the
-    executor logs its standard error."""
-    name = re.escape(resource) + r"(?::\d+)?"
-    agent_log = re.compile(rf"\w\({name}\)\[(\d+)\]:\s+(?:2[\d/]{{9}}_[\d:]{{8}} )?(.*)")
-    stderr_log = re.compile(
-        rf"(?<![\w.-]){name}_{re.escape(task)}_\d+(?:\[(\d+)\] error output|:(\d+):stderr) \[ (.*) \]"
-    )
-    for record in records:
-        if match := stderr_log.search(record.line):
-            text = match[3].removeprefix(_EXIT_REASON).strip()
-            if text and text != "-- empty --":
-                yield _AgentLine(match[1] or match[2], text, is_error=True)
-        elif match := agent_log.search(record.line):
-            if error := _ERROR.match(match[2]):
-                yield _AgentLine(match[1], error[1].strip(), is_error=True)
-            elif match[2].startswith("WARNING: "):
-                yield _AgentLine(match[1], match[2].partition(" ")[2].strip(), is_error=False)
+    """Yields the errors and warnings of a resource's agent, without those that are of another action."""
+    lines = filter(None, (_parse_agent_line(record) for record in records))
+    return (line for line in lines if line.resource == resource and line.task in ("", task))
 
 
 def unit_failure_lines(
@@ -426,9 +538,10 @@ _SYSTEM_ERROR = re.compile(
 message."""
 _HARMLESS = re.compile(
     r"Could not (?:set SCHED_RR|set priority|lock memory|increase RLIMIT_MEMLOCK)|Please use '-h'"
+    r"|^tput: |^Error performing operation: No such device or address"
 )
 """Messages that explain nothing: corosync continues after the first ones, and fence agents end every error
-with "Please use '-h'"."""
+with "Please use '-h'". The last is how crm_attribute says that an attribute is not set."""
 _RELAYED_STDERR = re.compile(r"\] (?:stderr:|error output) \[ (.*?) ?\]?$")
 _PREFIX = re.compile(
     r"(?:^|\s)\[[A-Z]{2,6} *\] |^(?:corosync|pacemaker|sbd)[\w-]*(?:\[\d+\])?:\s"
@@ -483,3 +596,5 @@ class NodeLog(NamedTuple):
     """The time zone in seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
     names: Mapping[str, str] = {}
     """The names of the nodes by ID, if a corosync.conf is at hand."""
+    records: tuple[Record, ...] = ()
+    """The lines of the cluster that were kept, from which `find_complaints` tells what else went wrong."""

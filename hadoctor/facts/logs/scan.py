@@ -46,6 +46,11 @@ starts."""
 _NEARBY_LINES = 60
 """Silences are only searched for within this many lines of a rare message, a boot or a start of
 corosync."""
+SAMPLE = ""
+"""The kind of a search key whose lines are only sampled: one for each shape in a block, while that shape
+is rare."""
+_MAX_SAMPLES = 300
+"""The maximum number of samples in a block."""
 _START_KINDS = ("boot", "corosync")
 _FLOOD_LINES = 300
 """If a block has more lines with a clue than this, all of one kind, only the first and last few are
@@ -65,6 +70,9 @@ _PREFIX = re.compile(r"[\s>|\ufeff]{0,20}(?:[\w./-]{1,120}:(?:\d{1,9}:)?(?=\w{3}
 _HEAD_BYTES = 56
 """The number of bytes at the start of a line that hold its time and enough of its host name."""
 _FRACTION = re.compile(rb"(?<=:\d\d)\.\d+")
+_NUMERIC_PID = re.compile(r"\[\d+\](?::| \()")
+_BLANKED_PID = re.compile(r"^((?:(?!: ).){0,300}?[\w)])\[(?!\d+\])[\w*#?.<>-]{0,12}\](?=:\s)")
+"""Matches a process ID that somebody has blanked, as in `corosync[xxx]: `."""
 _AGENT = re.compile(r"([\w.-]{1,40}\([\w.:-]{1,200}\)\[\d+\]:)\s+(2[\d/]{9}_[\d:]{8})")
 """Older agents write their name before the time."""
 
@@ -119,6 +127,8 @@ class Scanner:
         """All shapes that have been searched for clues."""
         self._wanted: dict[bytes, list[SearchKey]] = {}
         """The shapes that may be known messages, each with the search keys that it matches."""
+        self._sampled: set[bytes] = set()
+        """The shapes that match only keys of the kind SAMPLE."""
         self._size = self._weight = 0
         """`_size` is the memory of the known shapes in bytes, and `_weight` the total weight of the kept
         blocks."""
@@ -144,7 +154,10 @@ class Scanner:
             hits = self._find_hits(shapes, wanted) if wanted else []
             if len(blocks_by_shape) > MAX_KEPT_LINES:
                 blocks_by_shape.clear()
-            blocks_by_shape.update(wanted)
+            sampled = distinct & self._sampled
+            blocks_by_shape.update(wanted | sampled)
+            if samples := {shape for shape in sampled if blocks_by_shape[shape] <= _RARE_BLOCKS}:
+                hits = sorted({*hits, *_last_of_each(shapes, samples)[:_MAX_SAMPLES]})
             rare = any(blocks_by_shape[shape] <= _RARE_BLOCKS for shape in wanted)
             # A block after a rare one counts as rare too, because the incident may continue in it.
             block = _Block(
@@ -184,7 +197,7 @@ class Scanner:
     def _learn_shapes(self, distinct: set[bytes], shapes: list[bytes], data: bytes) -> None:
         """Searches an example of each new shape for clues, and remembers the result."""
         if self._size > _MAX_SHAPE_BYTES:
-            self._known, self._wanted, self._size = set(), {}, 0
+            self._known, self._wanted, self._sampled, self._size = set(), {}, set(), 0
         new = list(distinct - self._known)
         self._known.update(new)
         # 100 bytes are an estimate of what Python needs for each entry, in addition to its text.
@@ -198,8 +211,10 @@ class Scanner:
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
         for index in find_clue_lines(self._clues, lines):
             keys = matching_keys(self._keys, lines[index])
-            if keys:
-                self._wanted[new[index]] = keys
+            if known := [key for key in keys if key[2] != SAMPLE]:
+                self._wanted[new[index]] = known
+            elif keys:
+                self._sampled.add(new[index])
 
     def _find_hits(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
         """Returns the indexes of the lines with a wanted shape, and of their context lines."""
@@ -302,6 +317,18 @@ def has_times(head: bytes) -> bool:
     )
 
 
+def with_numeric_pid(line: str) -> str:
+    """Returns a line with 0 in place of a blanked process ID, so that its program can be read."""
+    return line if _NUMERIC_PID.search(line) else _BLANKED_PID.sub(r"\1[0]", line, 1)
+
+
+def _last_of_each(shapes: list[bytes], chosen: set[bytes]) -> list[int]:
+    """Returns the index of the last line of each chosen shape, in order. Earlier ones may have been taken
+    back since."""
+    indexes = compress(count(), map(chosen.__contains__, shapes))
+    return sorted({shapes[at]: at for at in indexes}.values())
+
+
 def _split_blocks(content: Iterable[bytes]) -> Iterator[bytes]:
     """Yields blocks of whole lines, without the last line break. The middle of a huge line is left out."""
     buffer = b""
@@ -346,6 +373,7 @@ def _timestamped_lines(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int
         # NUL bytes mark where a reset lost data, so another line may follow them.
         for part in data.split(b"\0", 8):
             line = part[:LINE_MAX].decode("utf-8", "replace").rstrip("\r")
+            line = with_numeric_pid(line)
             if not parse_stamp(line):
                 line = _AGENT.sub(r"\2  \1", _PREFIX.sub("", line, 1), 1)
                 if not parse_stamp(line):

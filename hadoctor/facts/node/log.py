@@ -18,7 +18,7 @@ SAME_EVENT_SECONDS = 5.0
 
 class Symptom(NamedTuple):
     """All occurrences of one known message in a period. `kind` is a name from
-    hadoctor/facts/logs/messages.txt."""
+    hadoctor/facts/logs/messages/."""
 
     kind: str
     times: int
@@ -117,7 +117,7 @@ class Log(NamedTuple):
     """Whether the user pasted these lines. They then make up the period, and `now` is the time of the last
     one."""
     complaints: tuple[Complaint, ...] = ()
-    """What went wrong in pasted lines, in order of time."""
+    """What went wrong in pasted lines: see `find_complaints`."""
 
     def between(self, since: float, until: float = float("inf")) -> list[Event]:
         """Returns the events of a period. Events without a time count as the latest."""

@@ -74,6 +74,10 @@ def document(report: HistoryReport) -> dict[str, Any]:
             ],
         },
         "incidents": incident_objects(history),
+        "leads": [
+            {"time": _iso_time(time, history), "node": node, "text": text}
+            for time, node, text in history.leads
+        ],
         "repeated": [
             {
                 "incidents": [number - 1 for number in group.numbers],

@@ -25,7 +25,7 @@ MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 
 def document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     history, incidents = report.history, report.history.incidents
-    style = "path" if incidents else "warning" if report.gaps else "good"
+    style = "path" if incidents else "warning" if report.gaps or history.leads else "good"
     yield [
         HANG,
         (style, printable(f"{words.incident_count(history)} in {words.describe_logs(history)}")),
@@ -38,6 +38,9 @@ def document(report: HistoryReport, *, verbose: bool = False) -> Lines:
         for line in skew.lines if verbose else ():
             yield from _quote_line(line, "  ")
     yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
+    if history.leads:
+        yield []
+        yield from _labelled_lines("lines", words.describe_leads(history))
     if not incidents:
         return
     all_series = find_series(history)

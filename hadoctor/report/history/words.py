@@ -161,7 +161,15 @@ def next_steps(incident: Incident) -> Iterator[str]:
 
 def incident_count(history: History) -> str:
     count = len(history.incidents)
-    return plural(count, "incident") if count else "no incident"
+    if count:
+        return plural(count, "incident")
+    if history.leads:
+        return "signs of trouble that hadoctor cannot explain"
+    return "no incident" if history.complete else "cannot tell whether there was an incident"
+
+
+def describe_leads(history: History) -> list[str]:
+    return [f"{format_time(time, history)} {node}: {text}" for time, node, text in history.leads]
 
 
 # Incidents that recur, and the pattern in their times, which often points to a scheduled job.

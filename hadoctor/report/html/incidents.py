@@ -198,7 +198,7 @@ def document(report: HistoryReport) -> str:
     )
     is_single = len(incidents) == 1
     headline = words.headline(incidents[0], history) if is_single else overview_text
-    tone = "" if incidents else "warning" if report.gaps else "good"
+    tone = "" if incidents else "warning" if report.gaps or history.leads else "good"
     about = (
         overview_text if is_single else "",
         words.describe_clock(history),
@@ -207,7 +207,14 @@ def document(report: HistoryReport) -> str:
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
-        bullets([*report.gaps, *map(words.describe_skew, history.skews)], "warning"),
+        bullets(
+            [
+                *report.gaps,
+                *words.describe_leads(history),
+                *map(words.describe_skew, history.skews),
+            ],
+            "warning",
+        ),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
     )
     parts = [_full_incident(chosen, history)] if is_single else []

@@ -52,7 +52,7 @@ from . import events_by_target, history_evidence
 
 MIN_FENCINGS = 3
 REASON_MESSAGES = ("fenced-because", "failed-stop")
-"""The kinds of log line, in `facts/logs/messages.txt`, that say why a node is fenced."""
+"""The kinds of log line, in `facts/logs/messages/`, that say why a node is fenced."""
 WINDOW_SECONDS = 3600
 
 

@@ -27,7 +27,7 @@ RECENT_SECONDS = 600.0
 def log_findings(
     log: Log, *kinds: str, layer: str = "", earlier: bool = False
 ) -> Iterator[Finding]:
-    """Yields a finding for each of these kinds of log line (`facts/logs/messages.txt`) that occurs more
+    """Yields a finding for each of these kinds of log line (`facts/logs/messages/`) that occurs more
     often than in a healthy cluster.
 
     With `earlier`, lines from before the current period count if that period has none."""

@@ -50,7 +50,7 @@ def run(capsys):
     ],
 )
 def test_prompts_tell_the_command_and_the_node(prompt, node):
-    (found,) = split_into_parts("", f"Hello\n{prompt}cat /etc/hosts\n192.0.2.1 oak1\n".encode())
+    (found,) = split_into_parts("", ["Hello", f"{prompt}cat /etc/hosts", "192.0.2.1 oak1"])
     assert found.part == ("192.0.2.1 oak1\n", node, "cat /etc/hosts", 3)
 
 

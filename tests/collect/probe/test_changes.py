@@ -37,7 +37,9 @@ def test_a_healthy_node_is_not_asked():
     assert isinstance(node.ask(Frozen(stopped)).node.facts[Changes], Changes)
 
 
-@pytest.mark.parametrize("kind", catalogue.change_kinds(), ids=lambda one: one.event)
+@pytest.mark.parametrize(
+    "kind", catalogue.message_kinds("change").values(), ids=lambda one: one.event
+)
 def test_samples(kind):
     for wording in kind.wordings:
         assert len(wording.clue) > 5

@@ -110,7 +110,7 @@ def test_clock_and_time_zone(far, tmp_path):
 
 def test_old_logs_come_with_the_zone(far):
     """The far side is this machine, so only a period without any line gives a known answer."""
-    found = far.on_node(read_old_logs, search_keys(history=True), [], time.time() + 9e5, 0)
+    found = far.on_node(read_old_logs, search_keys(), [], time.time() + 9e5, 0)
     assert [one.text for one in found.scans if one.text] == []
     assert found.zones[-1][1] == 9 * 3600
 

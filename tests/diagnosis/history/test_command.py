@@ -64,7 +64,7 @@ def test_a_node_reads_rotated_logs_and_keeps_other_lines(tmp_path, monkeypatch):
     (tmp_path / "own.log-20200101.gz").write_bytes(gzip.compress(text))
     (tmp_path / "own.log.2.gz").write_bytes(gzip.compress(text)[:30])
     found = tasks.read_old_logs(
-        System(), search_keys(history=True), [f"{tmp_path}/settings"], time.time() - 3600, 0
+        System(), search_keys(), [f"{tmp_path}/settings"], time.time() - 3600, 0
     )
     (sent,) = (one.text for one in found.scans if one.text)
     assert b"Quorum lost" in sent
@@ -77,9 +77,7 @@ def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path,
     monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
     (tmp_path / "loop").symlink_to("loop")
     settings = [f"{tmp_path}/loop", f"{tmp_path}/absent"]
-    found = tasks.read_old_logs(
-        System(), search_keys(history=True), settings, time.time() - 3600, 0
-    )
+    found = tasks.read_old_logs(System(), search_keys(), settings, time.time() - 3600, 0)
     (gap,) = (one for one in found.gaps if str(tmp_path) in one)
     assert gap.startswith(settings[0])
     assert gap.endswith("a log that it names may be missing")

@@ -24,10 +24,10 @@ def test_the_run_with_the_exit_reason_counts():
     ) == ("Unable to find nic or netmask.", "Error: inet prefix is expected")
 
 
-def test_a_warning_counts_if_there_is_no_error():
+def test_the_first_complaint_comes_first_even_if_it_is_a_warning():
     lines = "Shop(a:1)[7]: WARNING: the disk is slow", "Shop(a:1)[7]: ERROR: no start in time"
     assert agent(*lines, reason="no start...") == ("the disk is slow",)
-    assert agent(*lines) == ("no start in time",)
+    assert agent(*lines) == ("the disk is slow", "no start in time")
     assert agent(*lines, reason="another failure") == ()
 
 

@@ -16,13 +16,13 @@ from hadoctor.facts.logs.records import Record, read_text_log
 from hadoctor.facts.logs.scan import Scanner
 from tests.patience import ends
 
-WORDINGS = [(kind, one) for kind in message_kinds().values() for one in kind.wordings]
+WORDINGS = [(kind, one) for kind in message_kinds("node").values() for one in kind.wordings]
 ALSO = {"failed-stop": ["failed"]}
 """The only lines that give two events."""
 
 
 def read(line):
-    return list(read_events("log", read_text_log(line, clues(), 1e9, 0), 0))
+    return list(read_events("log", read_text_log(line, clues("node"), 1e9, 0), 0))
 
 
 @pytest.mark.parametrize(("kind", "wording"), WORDINGS, ids=[one.clue for _, one in WORDINGS])
@@ -35,9 +35,7 @@ def test_samples(kind, wording):
         assert [one.kind for one in read(line)] == [*ALSO.get(kind.event, ()), kind.event]
 
 
-@pytest.mark.parametrize(
-    "kind", message_kinds(history=True).values(), ids=message_kinds(history=True)
-)
+@pytest.mark.parametrize("kind", message_kinds("history").values(), ids=message_kinds("history"))
 def test_samples_for_history(kind):
     """Here a line may give several events."""
     assert kind.wordings
@@ -50,13 +48,13 @@ def test_samples_for_history(kind):
             assert kind.event in [
                 e.kind for e in read_events("", [Record(1, line)], 0, history=True)
             ]
-            scanner = Scanner(search_keys(history=True), (0, 0), 1e9)
+            scanner = Scanner(search_keys(), (0, 0), 1e9)
             scanner.add("log", [f"Jan  1 00:00:00 n1 {line}".encode()])
             assert line.encode() in scanner.scans()[0].text
 
 
 def test_kinds_are_complete():
-    for kind in message_kinds().values():
+    for kind in message_kinds("node").values():
         assert kind.wordings
         assert bool(kind.meaning) == bool(kind.look) == (kind_of_symptom(kind.name) is kind)
         assert re.search(kind.pattern, kind.wordings[-1].samples[0][0], re.I)
@@ -106,7 +104,7 @@ def test_the_vocabulary_has_words_as_they_are_logged():
 
 
 def test_patterns_are_quick():
-    every = [one for kind in message_kinds(history=True).values() for one in kind.wordings]
+    every = [one for kind in message_kinds("history").values() for one in kind.wordings]
     starts = [line[: len(line) * 3 // 4] for one in every for line, _ in one.samples]
     with ends():
         for start in (*starts, *(one.clue for one in every)):

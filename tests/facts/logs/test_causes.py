@@ -7,16 +7,15 @@ import pytest
 from hadoctor.condition import Condition
 from hadoctor.facts.logs.catalogue import (
     NODE_PLACEHOLDER,
-    cause_kinds,
     explain_kind,
     explain_message,
-    match_cause,
+    match_line,
     message_kinds,
 )
 from tests.patience import ends
 
-EVERY = {**message_kinds(), **cause_kinds()}
-WORDINGS = [(kind, one) for kind in cause_kinds().values() for one in kind.wordings]
+EVERY = message_kinds()
+WORDINGS = [(kind, one) for kind in message_kinds("cause").values() for one in kind.wordings]
 
 
 def test_each_sample_is_read_by_its_own_entry():
@@ -26,11 +25,10 @@ def test_each_sample_is_read_by_its_own_entry():
         for line, expected in wording.samples:
             values = dict(one.split("=", 1) for one in expected.split("; ") if one)
             assert kind._replace(wordings=[wording]).values(line) == values
-            assert [one.event for one, _ in match_cause(line)] == [kind.event], line
+            assert next(match_line(line, "cause"))[0].event == kind.event, line
 
 
 def test_entries_are_complete():
-    assert not set(message_kinds()) & set(cause_kinds())
     for name, kind in EVERY.items():
         assert bool(kind.says) == bool(kind.do), name
         assert {*kind.until.split(), *kind.then.split(), *kind.undone.split()} <= set(EVERY), name

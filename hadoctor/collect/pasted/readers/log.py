@@ -9,13 +9,31 @@ import re
 import time
 from collections.abc import Iterator, Mapping
 
+from hadoctor.collect.inputs.restore import Alteration, restored_stream
 from hadoctor.collect.pasted.part import Part, PartData, Reader
-from hadoctor.facts.logs.catalogue import NODE_PLACEHOLDER, cause_kinds, clues, message_kinds
-from hadoctor.facts.logs.events import NodeLog, find_complaints, read_events
-from hadoctor.facts.logs.records import Record, known_host, read_json_log, read_text_log
+from hadoctor.facts.logs.catalogue import NODE_PLACEHOLDER, clues, search_keys
+from hadoctor.facts.logs.events import (
+    NodeLog,
+    agent_failure_lines,
+    find_complaints,
+    is_understood,
+    read_events,
+)
+from hadoctor.facts.logs.records import MONTH, Record, known_host, read_json_log, read_text_log
+from hadoctor.facts.logs.scan import (
+    BLOCK_SIZE,
+    CLUE_MARK,
+    SKIPPED,
+    Scanner,
+    has_times,
+    with_numeric_pid,
+)
+from hadoctor.facts.logs.unread import TROUBLE_CLUES, trouble_in
+from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.log import Log
 
 ORIGIN = "the pasted log"
+MAX_EXPLAINED_FAILURES = 50
 _PROGRAMS = (
     "corosync|pacemaker|crmd|pengine|stonith|lrmd|cib|attrd|sbd|pmxcfs|pve-ha-|watchdog-mux|fence_"
     "|dlm_controld|kernel"
@@ -25,12 +43,13 @@ _CLOCK = r"\d\d:\d\d:\d\d"
 _TIME = (
     rf"(?:[A-Z][a-z]{{2}} )?(?P<day>2\d{{3}}[-/]\d\d[-/]\d\d)[T _](?P<clock>{_CLOCK})[.,\d]{{0,10}}"
     r"(?:Z| ?[+-]\d\d:?\d\d| [A-Z]{3,4}(?= ))?"
-    rf"|(?P<month>[A-Za-zä-ü]{{3,5}}|\d\d?月)\.? {{1,2}}(?P<date>\d\d? {_CLOCK})(?:\.\d{{1,9}})?"
+    rf"|(?P<month>{MONTH})\.? {{1,5}}(?P<date>\d\d? {_CLOCK})(?:\.\d{{1,9}})?"
     r"|(?P<unix>\d{10})\.\d{6}"
     rf"|\[ {{0,8}}\d{{1,9}}\.\d{{6}}\]|\[\w{{3}} \w{{3}} [ \d]\d {_CLOCK} \d{{4}}\]"
 )
 _HOST = r"(?P<host>\w[\w.-]{0,252})"
-_PID = r"\[\d{1,10}\]"
+_PID = r"\[[\w*#?.<>-]{0,12}\]"
+"""A process ID, which may be blanked."""
 _LINE = re.compile(
     # grep and editors put the name of the file, or the number of the line, in front.
     r"(?:[\w./-]{1,80}(?:log|messages)[\w.-]{0,20}:)?(?:\d{1,8}(?::|\s{1,8}))?"
@@ -78,7 +97,11 @@ _RELEVANT_PROGRAM = re.compile(
 )
 """The start of a line from a program that matters to the cluster. Other programs use some of the same
 words."""
-_MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan", "Abr": "Apr"}
+_PERSONAL = re.compile(
+    r"\b(?:I|[Ww]e|[Mm]y|[Oo]ur|me|us|[Tt]hanks|anyone)\b(?![/=-])|[?:]$|^(?:#|Subject: )"
+)
+"""Matches what the author of a post has written: a sentence about themselves, a question, an introduction
+or a heading."""
 _NO_TIME = "00"
 """The timestamp of a line without a time. It has the place of a timestamp, but gives no date."""
 
@@ -102,7 +125,7 @@ def read_log_lines(part: Part) -> Iterator[PartData]:
                 line[custom_prefix.end() :],
             )
         # The `-` takes the place of the host in a syslog line.
-        logs.setdefault(known_host(host), []).append(f"{stamp} - {line}\n")
+        logs.setdefault(known_host(host), []).append(f"{stamp} - {with_numeric_pid(line)}\n")
     for name, lines in logs.items():
         yield PartData(name, log="".join(lines))
 
@@ -112,39 +135,62 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     zone.
 
     `node` is the name that findings use for the host."""
-    # The texts to search for, each with the number of preceding lines to keep.
-    wanted = {wording.clue: 0 for kind in cause_kinds().values() for wording in kind.wordings}
-    all_records = _records(text, {**wanted, **clues()}, now)
-    records = [
-        record
-        for record in all_records
-        if not record.shared or _RELEVANT_PROGRAM.match(record.line)
-    ]
+    all_records = pasted_records(text, {**dict.fromkeys(TROUBLE_CLUES, 0), **clues()}, now)
+    records = [record for record in all_records if _is_relevant(record)]
+    strangers = [record for record in all_records if not _is_relevant(record)]
     log_events = tuple(read_events(ORIGIN, records, 0))
     end = max((record.time for record in records), default=0) or now
     log = Log(read=(ORIGIN,), now=end, events=log_events, running=False, pasted=True)
     node_complaints = (
         complaint._replace(values={**complaint.values, NODE_PLACEHOLDER: node})
-        for complaint in find_complaints(records, log_events)
+        for complaint in find_complaints(records, strangers)
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
+
+
+def _is_relevant(record: Record) -> bool:
+    return not record.shared or bool(_RELEVANT_PROGRAM.match(record.line))
+
+
+def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> ClusterState:
+    """Returns a status in which the failures on `node` have what their agents logged in `text`."""
+    names = {without_instance_number(failure.resource).lower(): 0 for failure in state.failures}
+    records = pasted_records(text, names, now)
+
+    def explained(failure: Failure) -> Failure:
+        name, task = without_instance_number(failure.resource), failure.task
+        if node and failure.node.partition(".")[0] != node:
+            return failure
+        lines = agent_failure_lines(records, name, task.replace("probe", "monitor"), failure.reason)
+        return failure._replace(logged=lines, log=ORIGIN) if lines else failure
+
+    first, others = state.failures[:MAX_EXPLAINED_FAILURES], state.failures[MAX_EXPLAINED_FAILURES:]
+    return state._replace(failures=(*map(explained, first), *others))
+
+
+def has_understood_line(text: str) -> bool:
+    """Returns whether hadoctor can tell of any line in the output of `read_log_lines` what it means."""
+    return any(is_understood(record.line) for record in pasted_records(text, {" - ": 0}, 0))
+
+
+def read_stray_lines(part: Part) -> Iterator[PartData]:
+    """Yields the lines that no reader knows and that look like trouble, as log lines without a time."""
+    lines = (line.strip() for line in part.text.split("\n"))
+    stray = (line for line in lines if trouble_in(line) and not _PERSONAL.search(line))
+    if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
+        yield PartData(log=log)
 
 
 def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
     """Returns the log of a node for `hadoctor history`.
 
     People paste selected lines, so the log covers no time range in which silence would mean anything."""
-    wanted = {
-        wording.clue: 0
-        for kind in message_kinds(history=True).values()
-        for wording in kind.wordings
-    }
-    records = [record._replace(number=0) for record in _records(text, wanted, now)]
+    records = [record._replace(number=0) for record in pasted_records(text, clues("history"), now)]
     timed_events = (event for event in read_events(ORIGIN, records, 0, history=True) if event.time)
     return NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
 
 
-def _records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
+def pasted_records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
     """Parses the lines that contain a text in `wanted`, from the output of `read_log_lines`.
 
     A record that is not in the form of syslog holds its whole line, so the `TIME - ` that `read_log_lines`
@@ -157,8 +203,7 @@ def _records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
 
 def _normalize_timestamp(match: re.Match[str]) -> str:
     if match["month"]:
-        month = match["month"][:3].title()
-        return f"{_MONTHS.get(month, month)} {match['date']}"
+        return f"{match['month']} {match['date']}"
     if match["unix"]:
         return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(match["unix"])))
     return f"{match['day'].replace('/', '-')}T{match['clock']}+0000" if match["day"] else _NO_TIME
@@ -174,6 +219,37 @@ def _from_json(line: str) -> str:
 
 _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
 LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS),)
+STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
+"""The reader for the lines that the others leave over."""
+
+
+# A large log is reduced to the lines that matter before anything else reads it.
+
+LARGE_LOG_BYTES = 2 * 1024 * 1024
+_UNTIMED = re.compile(rb"\n(?!2\d{3}-\d\d-\d\d[T ]\d|[A-Z][a-z]{2} [ \d]\d \d\d:)([^\n]*)")
+_KEPT_HEAD_BYTES = 16 * 1024
+
+
+def condense_log(data: bytes) -> tuple[bytes, bool]:
+    """Returns a large log without its routine lines, and whether other lines are lost too. It uses the
+    scanner of `hadoctor history`. Any other text is returned unchanged."""
+    if len(data) < LARGE_LOG_BYTES or not has_times(data[:BLOCK_SIZE]):
+        return data, False
+    starts = range(0, len(data), BLOCK_SIZE)
+    chunks, alterations = restored_stream(data[at : at + BLOCK_SIZE] for at in starts)
+    text = b"".join(chunks) if alterations else data
+    begin = text.find(b"\n", _KEPT_HEAD_BYTES) + 1
+    # The lines without a time may be a status or a configuration, so all of them stay.
+    untimed = b"\n".join(match[1] for match in _UNTIMED.finditer(text, max(begin - 1, 0)))
+    if len(untimed) > len(text) // 2:
+        return data, False
+    scanner = Scanner(search_keys(pasted=True), (0, 0), time.time())
+    starts = range(begin, len(text), BLOCK_SIZE)
+    scanner.add(ORIGIN, (text[at : at + BLOCK_SIZE] for at in starts))
+    kept = re.findall(r"(?m)^\d+(.)(.*\n)", scanner.scans()[0].text.decode())
+    lines = "".join(line for mark, line in kept if mark == CLUE_MARK).encode()
+    lost = Alteration.CUT in alterations or any(mark == SKIPPED for mark, _ in kept)
+    return b"".join((text[:begin], lines, b"\n", untimed)), lost
 
 
 # The error messages of pcs, crm, cibadmin, drbdadm and pvecm, which are read like log lines. More specific

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache, partial
-from itertools import groupby
+from functools import partial
+from itertools import groupby, islice
 from typing import Any
 
 from hadoctor import thing
@@ -33,9 +33,6 @@ JOURNAL_MATCHES = (
 """Groups of matches for journalctl. Each group is queried separately, so that a flood of one kind does not
 push out the others. The audit type 1325 is NETFILTER_CFG, a change of the firewall's rules."""
 AUTH_LOGS = ("/var/log/auth.log", "/var/log/secure")
-_HISTORY_KINDS = ("sudo", "ring-members", "boot", "host-stopping", "pacemaker-stopping")
-"""The kinds of events that are needed from the catalogue's history messages, besides those about
-changes."""
 _COROSYNC_VERBS = {"corosync": "Starting", "stopped": "Stopping"}
 """The verb of systemd that each event of corosync stands for. Without systemd, only these events show its
 starts and stops."""
@@ -50,18 +47,10 @@ _TOOLS = re.compile(
 contain anything."""
 
 
-@cache
-def _event_kinds() -> list[catalogue.MessageKind]:
-    return [
-        *catalogue.change_kinds(),
-        *map(catalogue.message_kinds(history=True).__getitem__, _HISTORY_KINDS),
-    ]
-
-
 def change_clues() -> dict[str, int]:
     """Returns the texts that select the log lines about changes, each with 0 as the number of context lines
     to include before it."""
-    return {wording.clue: 0 for kind in _event_kinds() for wording in kind.wordings}
+    return catalogue.clues("change")
 
 
 def read_change_events(world: World, node: NodeSnapshot) -> list[Event]:
@@ -85,10 +74,8 @@ def extract_events(records: Iterable[Record], node: NodeSnapshot) -> list[Event]
     log = node.facts.get(Log)
     all_events = list(log.events if isinstance(log, Log) else ())
     for record in records:
-        for kind in _event_kinds():
-            if (values := kind.values(record.line)) is not None:
-                all_events.append(Event(kind.event, record.time, "", "", values))
-                break
+        for kind, values in islice(catalogue.match_line(record.line, "change"), 1):
+            all_events.append(Event(kind.event, record.time, "", "", values))
     return sorted((event for event in all_events if event.time), key=lambda event: event.time)
 
 

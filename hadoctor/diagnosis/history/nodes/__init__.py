@@ -6,7 +6,7 @@
 * `causes` explains the other losses: crashes, pauses, network failures and shutdowns.
 * `suspects` finds what happened just before a loss, and trouble that did not cost a node.
 
-The kinds of events, such as "sbd", are defined in facts/logs/messages.txt and facts/logs/history/. Those
+The kinds of events, such as "sbd", are defined in facts/logs/messages/. Those
 that begin with "ha-" come from the HA manager of Proxmox VE. "fenced-alive" is Pacemaker's message "We were
 allegedly just fenced", from a node that is still or again running."""
 

@@ -1,8 +1,8 @@
 """Finds the absences of nodes, and what happened to their Proxmox VE guests.
 
 An absence lasts from the first sign of trouble with a node until it is a member again. The signs are called
-marks. The kinds of events, such as "sbd", are defined with example lines in facts/logs/messages.txt and
-facts/logs/history/. Those that begin with "ha-" come from the HA manager of Proxmox VE."""
+marks. The kinds of events, such as "sbd", are defined with example lines in facts/logs/messages/.
+Those that begin with "ha-" come from the HA manager of Proxmox VE."""
 
 from __future__ import annotations
 
@@ -232,7 +232,7 @@ def _adopted_running_daemons(index: EventIndex, node: str, start: float) -> bool
     the node never left the cluster.
 
     It then logs "Tracking existing ... process". That line shows that only the previous pacemakerd had
-    died, so facts/logs/history/membership.txt files it as "daemon-died" with the daemon "pacemakerd"."""
+    died, so facts/logs/messages/pacemaker.txt files it as "daemon-died" with the daemon "pacemakerd"."""
     deaths = index.find("daemon-died", on=node, since=start, until=start + ROUNDING_ERROR)
     return any(death.get("daemon") == "pacemakerd" for death in deaths)
 

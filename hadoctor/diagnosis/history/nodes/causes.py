@@ -3,7 +3,7 @@
 Each `explain_` function tests for one cause, and returns None if the logs do not show it. The surviving
 nodes log much the same for all causes, so the log of the lost node decides.
 
-The kinds of events, such as "token", are defined in facts/logs/messages.txt and facts/logs/history/."""
+The kinds of events, such as "token", are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 

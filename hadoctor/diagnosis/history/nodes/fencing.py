@@ -1,8 +1,7 @@
 """Reads the fencing of a node from the logs: who requested it, why, and with what result.
 
 Also defines the input and the result of the functions that explain an absence, and has those functions for
-which fencing is the cause. The kinds of events and their fields are defined in facts/logs/messages.txt and
-facts/logs/history/fencing.txt."""
+which fencing is the cause. The kinds of events and their fields are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 

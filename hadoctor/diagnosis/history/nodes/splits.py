@@ -1,7 +1,7 @@
 """Indexes the log events, and finds the splits in them.
 
 A split is a change of the membership in which nodes lose each other. The kinds of events are defined in
-facts/logs/messages.txt and facts/logs/history/. For example, "ring" is corosync's message about a new
+facts/logs/messages/. For example, "ring" is corosync's message about a new
 membership, and "lost" and "joined" are Pacemaker's messages about one peer."""
 
 from __future__ import annotations

@@ -3,7 +3,7 @@ links these suspects to the loss.
 
 Also finds near misses: trouble with the token, a link or the quorum device in which no node was lost.
 
-The kinds of events, such as "nic-down", are defined in facts/logs/messages.txt and facts/logs/history/."""
+The kinds of events, such as "nic-down", are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@
 * `evidence` finds what was logged just before a failure, and calculates the outages.
 * `steps` builds the timeline of a chain, and the phrases for its summary.
 
-The kinds of events, such as "too-active", are defined in facts/logs/history/pacemaker.txt."""
+The kinds of events, such as "too-active", are defined in facts/logs/messages/pacemaker.txt."""
 
 from __future__ import annotations
 

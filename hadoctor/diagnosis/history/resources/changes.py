@@ -1,7 +1,7 @@
 """Finds the changes that make the scheduler move healthy resources: edits of the CIB, node attributes,
 tickets, timers and joining nodes.
 
-The kinds of events and their fields are defined in commands.txt and pacemaker.txt in facts/logs/history/.
+The kinds of events and their fields are defined in changes.txt and pacemaker.txt in facts/logs/messages/.
 In a line of a CIB difference, `sign` is "++" for an added element, "--" for a removed one, "+" for a
 changed one and "+~" for a moved one. `new` and `newid` are the tag and the ID of an added element.
 `section`, `parent` (a group or clone) and `owner` (a primitive) come from the XPath at the start of the

@@ -57,24 +57,22 @@ class FailureEvidence:
         self._commands = [command for command in commands if _is_stop_command(command)]
 
     def agent_error(self, failure: LoggedOperation) -> NodeEvent | None:
-        """Returns the agent's last error message during the failed operation. Messages from other times are
-        ignored, because agents also log errors when they succeed."""
+        """Returns the agent's last error message during the failed operation, or else its last line on
+        standard error. Messages from other times are ignored, because agents also log errors when they
+        succeed."""
         # If neither the start nor a timeout was logged, the operation is assumed to have taken about 3
         # seconds.
         began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
         # `% 1` is the fraction of a second. A time without one may have been rounded down.
         ended = failure.end_time + (_AGENT_LOG_DELAY if failure.end_time % 1 else ROUNDING_ERROR)
-        for event in reversed(events_between(self._agent_events, began - ROUNDING_ERROR, ended)):
-            is_same_resource = (event.node, event.get("resource")) == (
-                failure.node,
-                failure.resource,
-            )
-            if is_same_resource and event.get("action") in (
-                "",
-                failure.task.replace("probe", "monitor"),
-            ):
-                return event
-        return None
+        actions = "", failure.task.replace("probe", "monitor")
+        said = [
+            event
+            for event in events_between(self._agent_events, began - ROUNDING_ERROR, ended)
+            if (event.node, event.get("resource")) == (failure.node, failure.resource)
+            and event.get("action") in actions
+        ]
+        return max(reversed(said), key=lambda event: event.kind == "agent-logged", default=None)
 
     def host_clues(self, failure: LoggedOperation) -> list[HostClue]:
         """Returns what happened on the node during the failed operation, or since the monitor last

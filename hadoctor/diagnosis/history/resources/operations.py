@@ -3,7 +3,7 @@
 The executing node and the DC each log a part of an operation, and either log may be missing. A plan is what
 Pacemaker calls a transition.
 
-The kinds of events are defined in facts/logs/history/pacemaker.txt. "initiated" is the request for an
+The kinds of events are defined in facts/logs/messages/pacemaker.txt. "initiated" is the request for an
 operation, "result" its outcome, "confirmed" the DC's comparison of that outcome with the expected one, and
 "recalled" the scheduler's reminder of an earlier failure."""
 

@@ -1,0 +1,100 @@
+"""Lines that the catalogue does not explain never pass for normal."""
+
+import gzip
+from pathlib import Path
+
+import pytest
+
+from hadoctor.collect.pasted.readers.log import LARGE_LOG_BYTES
+from hadoctor.facts.logs.unread import TROUBLE_CLUES, Trouble, trouble_in
+
+FIXTURES = Path(__file__).parents[2] / "fixtures"
+START = "Feb 11 08:00:00 a pacemakerd[5]:  notice: Starting Pacemaker 2.1.5\n"
+UNKNOWN = "Feb 11 08:00:01 a pacemaker-controld[7]:  error: The frobnicator has melted\n"
+ROUTINE = "Feb 11 08:00:00 a sshd[9]: Accepted publickey for backup from 192.0.2.7 port 22 ssh2\n"
+
+
+@pytest.mark.parametrize(
+    ("line", "trouble"),
+    [
+        ("nginx: [emerg] bind() to 0.0.0.0:80", Trouble.CRITICAL),
+        ("mariadbd: 2026-02-11 0 [ERROR] InnoDB: page 7 is odd", Trouble.ERROR),
+        ("corosync error   [TOTEM ] something new", Trouble.ERROR),
+        ("fence_x: Failed: no token", Trouble.FAILURE),
+        ("shop: raised ValueError", Trouble.FAILURE),
+        ("NetworkManager: <warn> something new", Trouble.WARNING),
+        ("crmd: notice: could not do it", Trouble.NOTICE),
+        ("crmd: info: could not do it", Trouble.NONE),
+        ("attrd: notice: Setting fail-count-db#start_0 with on-fail=block", Trouble.NONE),
+        ("kernel: EXT4-fs (sda1): re-mounted. Opts: errors=remount-ro", Trouble.NONE),
+        ("backup: finished with 0 errors, see /var/log/error.log", Trouble.NONE),
+    ],
+)
+def test_a_line_is_judged_by_its_level_or_its_words(line, trouble):
+    assert trouble_in(line) is trouble
+    assert not trouble or any(clue in line.lower() for clue in (*TROUBLE_CLUES, "exception"))
+
+
+def pasted(name):
+    files = sorted((FIXTURES / "pasted" / name).iterdir())
+    return "".join(file.read_text() for file in files if file.name != "expected")
+
+
+def run(cli, command, text):
+    Path("log.txt").write_text(text)
+    return cli(f"{command} log.txt")
+
+
+def test_the_earliest_of_the_most_severe_lines_comes_first(cli):
+    warning = "Feb 11 08:00:00 a shop[3]: WARNING: the queue is long\n"
+    later = "Feb 11 08:00:09 a sshd[3]: error: kex_exchange_identification\n"
+    ran = run(cli, "diagnose", START + warning + UNKNOWN + later)
+    assert "the best lead is this error: The frobnicator has melted" in ran.out
+    assert ran.out.index("kex_exchange") < ran.out.index("the queue is long")
+
+
+def test_a_text_of_which_nothing_is_understood_is_not_normal(cli):
+    ran = run(cli, "diagnose", "Feb 11 08:00:00 a kernel: drbd r0: something new\n")
+    assert ran.code == 3
+    assert "no line was understood" in ran.out + ran.err
+
+
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [("mount.nfs: access denied by server", 1), ("Why did my failover test fail?", 0)],
+)
+def test_a_line_next_to_a_healthy_status(cli, line, code):
+    status = pasted("status-healthy")
+    assert run(cli, "diagnose", f"{status}\n\n{line}\n").code == code
+
+
+def test_history_quotes_the_errors_of_the_cluster_only(cli):
+    stranger = "Feb 11 08:00:02 a sshd[3]: error: kex_exchange_identification\n"
+    assert run(cli, "history", START + stranger).code == 0
+    ran = run(cli, "history", START + UNKNOWN + stranger)
+    assert ran.code == 1
+    assert "The frobnicator has melted" in ran.out
+    assert "no incident" not in ran.out
+    assert "kex_exchange" not in ran.out
+    assert run(cli, "history --since 08:00:02", START + UNKNOWN + stranger).code == 0
+
+
+@pytest.mark.parametrize("command", ["diagnose", "history"])
+def test_one_line_is_found_in_a_large_log(cli, command):
+    half = ROUTINE * (LARGE_LOG_BYTES // len(ROUTINE))
+    assert run(cli, command, START + half + half).code == 0
+    ran = run(cli, command, START + half + UNKNOWN + half)
+    assert (ran.code, "The frobnicator has melted" in ran.out) == (1, True)
+
+
+def test_a_status_in_a_large_log_is_read(cli):
+    half = ROUTINE * (LARGE_LOG_BYTES // len(ROUTINE))
+    status = pasted("status-all-in-standby")
+    assert "standby" in run(cli, "diagnose", START + half + status + half).out
+
+
+@pytest.mark.parametrize("incident", ["failed-stop", "power-loss", "monitor-timeout"])
+def test_the_logs_of_an_incident_are_never_normal(cli, incident):
+    logs = sorted((FIXTURES / "incidents" / incident).glob("*/pacemaker.log.gz"))
+    text = "".join(gzip.decompress(log.read_bytes()).decode() for log in logs)
+    assert run(cli, "diagnose", text).code == 1
