@@ -7,23 +7,32 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_file_of
+from hadoctor.condition import Condition
+from hadoctor.defect import FailedFencing
 from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_ssh_explained
 from hadoctor.diagnosis.causes import group_by_cause
 from hadoctor.diagnosis.changes import with_changes, with_differences
-from hadoctor.diagnosis.graph import compares_nodes, finding_key, layer_of_code
+from hadoctor.diagnosis.graph import (
+    causal_role,
+    compares_nodes,
+    finding_key,
+    is_current_problem,
+    layer_of_code,
+)
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.registry import RuleSelection, rule_of
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, FailedOn, ListedInStatus
 from hadoctor.facts.peers import cib_version, group_peers
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_names import node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.history.incident import History
@@ -62,6 +71,7 @@ def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> 
     report = run(
         inputs, *options, per_node=True, routes=routes, source=_source_arguments(snapshots)
     )
+    report = report._replace(findings=_reconciled(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots)
     report = report._replace(
         inputs=(*report.inputs, *snapshots.unreadable),
@@ -69,6 +79,32 @@ def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> 
         subjects=tuple(source for source in inputs if isinstance(source, Subject)),
     )
     return Diagnosis(report, with_ssh_explained(snapshots, report.causes))
+
+
+def _reconciled(findings: Sequence[Reported]) -> tuple[Reported, ...]:
+    """Returns the findings without those that only repeat a failure from a pasted status, if a warning or
+    an error reports the same failure."""
+    reported_items: set[object] = set()
+    for reported in findings:
+        data, about = reported.finding.data, reported.finding.about
+        if reported.severity is Severity.INFO or isinstance(data, ListedInStatus):
+            continue
+        if isinstance(data, FailedOn):
+            reported_items.update(data.actions)
+        if isinstance(data, FailedFencing):
+            reported_items.add(data.target)
+        if causal_role(reported).shows & Condition.NODE_UNCLEAN:
+            reported_items.update(about)
+        if is_current_problem((reported,)):
+            reported_items.update(thing for thing in about if thing.kind is ThingKind.RESOURCE)
+    return tuple(
+        reported
+        for reported in findings
+        if not isinstance(data := reported.finding.data, ListedInStatus)
+        or reported_items.isdisjoint(
+            (data.action or data.target,) if any(data) else reported.finding.about[:1]
+        )
+    )
 
 
 def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:

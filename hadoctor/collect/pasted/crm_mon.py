@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.bundle.outputs import FENCE_EVENT_PATTERN
 from hadoctor.collect.probe.pacemaker import seconds_between
+from hadoctor.facts.logs.events import quotable
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.node.cluster import (
     EXIT_CODE_NAMES,
@@ -28,6 +29,13 @@ from hadoctor.facts.node.running import parse_unsigned
 from hadoctor.model.pacemaker.values import score
 
 _CAPTURED_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
+_TROUBLE = (
+    r"(?i)\b(?:failed|error|unclean|offline|timed out|invalid|fail-count|exit-?reason"
+    r"|not (?:running|installed|configured))\b(?!-)"
+)
+_NO_DEVICE_ERRORS = r"error: (?:Resource start-up dis|Either configure|NOTE: Clusters|CIB did not)"
+_NO_FAILURE = r"\(\d+\) \w+:|Cluster name:|Current DC:|Last change:"
+"""The entries in which a word of `_TROUBLE` means nothing: past operations, and names."""
 
 
 def parse_status(entries: list[StatusEntry]) -> ClusterState:
@@ -37,9 +45,14 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
     status_text = "\n".join(entry.text for entry in entries)
     updated = re.search(f"Last updated: {_CAPTURED_TIME}", status_text)
     section = node = ""
-    for text, indent in entries:
+    unparsed: list[str] = []
+    for number, (text, indent) in enumerate(entries, 1):
         if re.match(HEADING, text):
             section, node = text.lower(), ""
+            # crm_mon prints no empty list of failures, so the entries are missing or unreadable.
+            following = entries[number].text if number < len(entries) else ""
+            if section.startswith("failed") and not re.match(_FAILED_ENTRY, following):
+                unparsed.append(f"{text} {following}".strip())
         elif listed := parse_nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
             # pcs lists corosync's view of the nodes under a heading of its own. Only Pacemaker's view
@@ -61,6 +74,9 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             attributes.append(Attribute(node, match[1], match[2]))
         elif match := re.match(r"(\S+) prevents (\S+) from running on (\S+)", text):
             bans.append(Ban(*match.groups()))
+        elif _is_unparsed_failure(text) and not (unparsed and unparsed[-1].endswith(text)):
+            unparsed.append(text)
+    lacks_device = re.search(f"{NO_FENCING}|since no STONITH resources", status_text)
     dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
     shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}
     state = ClusterState(
@@ -80,11 +96,27 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         ),
         unfit=tuple(resources.unfit),
         attributes=relevant_attributes(attributes),
-        lacks_fence_device=bool(re.search(NO_FENCING, status_text)),
+        lacks_fence_device=bool(lacks_device),
         inactive=_count_inactive(status_text),
         unshown=("configuration", *(name for name, value in shown.items() if not value)),
+        quoted=tuple(
+            quotable(text)
+            for text in dict.fromkeys(unparsed)
+            if not (lacks_device and re.match(f"{_NO_DEVICE_ERRORS}|Configuration invalid", text))
+        ),
     )
     return state.completed()
+
+
+def _is_unparsed_failure(entry: str) -> bool:
+    """Returns whether an entry that `parse_status` has no field for is part of a status, and mentions a
+    failure."""
+    if re.match(FENCE_EVENT_PATTERN, entry):
+        # `read_plain_fence_history` reads all others.
+        return "a later attempt succeeded" in entry
+    if re.match(_NO_FAILURE, entry) or not re.match(f"{FIRST_LINE}|{FURTHER_LINE}", entry):
+        return False
+    return bool(re.match(FAILURE_START, entry) or re.search(_TROUBLE, entry))
 
 
 def _count_inactive(text: str) -> int:
@@ -103,7 +135,7 @@ def _in_maintenance(text: str) -> bool:
 
 # Failed actions, in the three wordings of crm_mon.
 
-_ID = r"(?P<id>[\w.:-]{1,200}?)"
+_ID = r"(?P<id>[\w.:<>*-]{1,200}?)"
 _TASK = (
     "(?P<task>start|stop|monitor|probe|promote|demote|notify|migrate_to|migrate_from"
     "|reload-agent|reload|asyncmon|meta-data|validate-all)"
@@ -116,9 +148,10 @@ _FAILURE_FORMATS = (
     r" (?:returned '(?P<meaning>[^']*)'|could not be executed \((?P<status>[^:)]*))",
 )
 FAILURE_START = (
-    r"[\w.:-]{1,200}(?:_\d{1,12} (?:on \S+(?: '|$)|\(node=)"
+    r"[\w.:<>*-]{1,200}(?:_\d{1,12} (?:on \S+(?: '|$)|\(node=)"
     r"| (?:\S{1,30}-interval )?[a-z_-]{4,12} on \S+ (?:returned '|could not be executed))"
 )
+_FAILED_ENTRY = f"{FAILURE_START}|{FENCE_EVENT_PATTERN}"
 _EXIT_CODES = {
     **{words: code for code, words in EXIT_CODE_NAMES.items()},
     "unknown error": 1,
@@ -152,7 +185,10 @@ def parse_failure(entry: str) -> Failure | None:
         code = _EXIT_CODES.get((meaning or status).lower(), 1)
         parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", fields["every"][:40])
         interval = round(sum(float(amount) * _MILLISECONDS[unit] for amount, unit in parts))
-        reason = _exit_reason(re.split(f" at {_TIME}", remainder)[0], enclosed=bool(status))
+        before_time = re.split(f" at (?:{_TIME}|[^()']{{0,60}}$)", remainder)[0]
+        reason = _exit_reason(before_time, enclosed=bool(status))
+    if not reason and not re.search(_EXIT_REASON, remainder):
+        reason = _unparsed_words(remainder.removesuffix(meaning))
     return Failure(
         fields["id"],
         fields["task"].replace("probe", "monitor"),
@@ -165,6 +201,15 @@ def parse_failure(entry: str) -> Failure | None:
         interval,
         when[0] if when else "",
     )
+
+
+def _unparsed_words(remainder: str) -> str:
+    """Returns the words in the rest of a failed action that belong to no known field. A single word is left
+    out, as it is usually the beginning of a field that was cut off."""
+    fields = r"\b(?:call|status|last-rc-change|queued|exec)=(?:'[^']{0,60}'?|[^,)]{0,60})"
+    rest = re.sub(rf"{fields}|\bat (?:{_TIME}|[^()']{{0,60}}$)|\bafter \S+$", "", remainder)
+    rest = " ".join(rest.replace(",", " ").split()).strip(":()' ")
+    return f"not understood: {quotable(rest)}" if " " in rest else ""
 
 
 def _first_group(text: str, pattern: str) -> str:
@@ -191,7 +236,7 @@ NODE_LIST = (
     r"(?: with resource\(s\) running)?:(?P<names> ?\[.*|(?: [\w.@-]+)*$)"
 )
 SINGLE_NODE = (
-    r"(?P<kind>Remote|Guest|Container)?Node:? (?P<names>[\w.@-]+)(?: \((?P<id>[\w-]+)\))?: "
+    r"(?P<kind>Remote|Guest|Container)?Node:? (?P<names>[\w.@<>*-]+)(?: \((?P<id>[\w<>*-]+)\))?: "
     r"(?P<state>(?:online|OFFLINE|UNCLEAN|standby|pending|maintenance).*)"
 )
 
@@ -222,15 +267,17 @@ def parse_nodes(entry: str, *, remote: bool) -> list[NodeState]:
 
 
 def parse_names(text: str) -> list[str]:
-    """Returns the node names in a list such as `[ a b (2) guest@host ]`."""
+    """Returns the node names in a list such as `[ a b (2) guest@host <blanked> *** ]`."""
     words = text.partition("]")[0].replace("[", " ").split()
-    return [word.partition("@")[0] for word in words if word[0].isalnum()]
+    return [word.partition("@")[0] for word in words if re.match(r"[^\W_]|<\w|\*\*", word)]
 
 
 # The list of resources, with its groups, clones and bundles.
 
 PRIMITIVE = (
-    r"(?P<id>[^\W\d][\w.:-]{0,200})\s{0,80}\((?P<agent>(?:ocf|stonith|systemd|lsb|service|upstart|nagios"
+    # The replica of a bundle may have its address after its ID.
+    r"(?P<id>[^\W\d][\w.:-]{0,200})(?: \([\w.:<>*-]{1,45}\))?\s{0,80}"
+    r"\((?P<agent>(?:ocf|stonith|systemd|lsb|service|upstart|nagios"
     r"|heartbeat):[^()]{1,200})\)(?::|\s{1,80}(?=[A-Z])|$)"
 )
 CONTAINER = (
@@ -432,7 +479,7 @@ _LATER_ENTRIES = (
     CLONE_INSTANCES,
     r"Node:? [\w.@-]+(?: \([\w-]+\))?:|Replica\[\d|Resources:$|WARNINGS?:|Tickets:|Operations:$",
     r"Last change:|Version: \d|\d+ (?i:resources?)(?: instances?)? configured|={6}|No (?:\w+ )?resources",
-    r"error: (?:Resource start-up dis|Either configure|NOTE: Clusters|CIB did not)|Configuration invalid",
+    f"{_NO_DEVICE_ERRORS}|Configuration invalid",
     r"The cluster will (?:not attempt|keep all)|Status of pacemakerd:|\S{1,200}\sprevents ",
     r"[\w.-]{1,200}: (?:(?:in)?active|failed|unknown|activating)/|[\w.-]{1,200}: O(?:n|ff)line$",
     r"[\w#.:-]{1,200}\s{1,80}: |\(\d+\) \w+:",
@@ -453,7 +500,12 @@ def _any_of(*patterns: str) -> str:
 
 
 FIRST_LINE = BULLET + _any_of(*_OPENING_ENTRIES)
-FURTHER_LINE = BULLET + _any_of(*_LATER_ENTRIES, _WRAPPED, _AGENT)
+NO_LOG_LINE = (
+    r"(?!\s{0,8}(?:\w{3} {1,2}\d\d? |\d{4}-\d\d-\d\d[ T])\d\d:\d\d:\d\d[\d.:+Z-]{0,20}"
+    r" (?!after )[\[A-Za-z])"
+)
+"""Keeps a log line from being taken for the rest of a wrapped line."""
+FURTHER_LINE = NO_LOG_LINE + BULLET + _any_of(*_LATER_ENTRIES, _WRAPPED, _AGENT)
 _ENTRY = _any_of(*_OPENING_ENTRIES, *_LATER_ENTRIES)
 
 
@@ -467,12 +519,14 @@ class StatusEntry(NamedTuple):
 def status_entries(text: str) -> Iterator[StatusEntry]:
     """Yields the entries of a status. A line that does not begin an entry continues the previous one."""
     last = None
+    text = re.sub(r"(?i)(Failed (?:Resource |Fencing )?Actions:) (?=\S)", r"\1\n", text)
     for line in re.sub(rf"\n[ \t]{{0,80}}(?={_AGENT})", " ", text).splitlines():
         line = line[:LINE_MAX].expandtabs()
         bullet = re.match(BULLET, line)
         indent = bullet.end() if bullet else 0
         words = " ".join(line[indent:].split())
-        if last and words.strip(".…[] ") and not re.match(_ENTRY, words):
+        begins = line.lstrip().startswith("* ") or re.match(_ENTRY, words)
+        if last and words.strip(".…[] ") and not begins and not re.fullmatch(HEADING, last.text):
             last = last._replace(text=f"{last.text} {words}"[:LINE_MAX])
             continue
         if last:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
@@ -164,7 +165,13 @@ def relevant_attributes(attributes: Iterable[Attribute]) -> tuple[Attribute, ...
         for attribute in attributes
         if attribute.name.startswith("ping")
         or (attribute.name.startswith("hana_") and attribute.name.endswith("_roles"))
+        or (attribute.name.startswith("hana_") and attribute.value == "SFAIL")
     )
+
+
+def is_real_name(node: str) -> bool:
+    """Returns whether a node in pasted text has a name, and not just an ID or a blanked name."""
+    return bool(re.fullmatch(r"(?i)(?!(?:x+|\d+|redacted)$)\w[\w-]*", node.partition(".")[0]))
 
 
 class NoCluster(NamedTuple):
@@ -235,6 +242,8 @@ class ClusterState(NamedTuple):
     """How many instances should run, if a pasted status only says that none is active."""
     unshown: tuple[str, ...] = ()
     """What a pasted status leaves out: always the configuration, and maybe dc, nodes or resources."""
+    quoted: tuple[str, ...] = ()
+    """The entries of a pasted status that mention a failure, but fit none of the other fields."""
 
     @property
     def sure(self) -> frozenset[str]:
@@ -261,7 +270,16 @@ class ClusterState(NamedTuple):
         summary, only the later piece counts."""
         if self._shown_items() & later._shown_items():
             return later
-        lists = ("nodes", "failures", "fail_counts", "bans", "pending", "unfit", "attributes")
+        lists = (
+            "nodes",
+            "failures",
+            "fail_counts",
+            "bans",
+            "pending",
+            "unfit",
+            "attributes",
+            "quoted",
+        )
         joined: dict[str, Any] = {
             name: tuple(dict.fromkeys(getattr(self, name) + getattr(later, name))) for name in lists
         }
@@ -395,6 +413,18 @@ class FailedOn(NamedTuple):
     reports it."""
 
     nodes: tuple[str, ...]
+    actions: tuple[Failure, ...] = ()
+    """The failed actions of a pasted status that the message names."""
+
+
+class ListedInStatus(NamedTuple):
+    """The data of a finding that only repeats a failure from a pasted status. The diagnosis drops it if
+    another finding reports that failure."""
+
+    action: Failure | None = None
+    """The failed action, if it is one."""
+    target: str = ""
+    """The node whose fencing failed, if it is a failed fencing action."""
 
 
 class Instances(NamedTuple):

@@ -47,6 +47,16 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running_finding
 
+RESTART = (
+    "it starts only with corosync: put the node on standby, then restart corosync and pacemaker"
+)
+"""The unit of sbd refuses a manual start."""
+AFTER_FAILURE = (
+    "correct what made it exit: test each disk (sbd -d DEVICE dump) and the watchdog (sbd query-watchdog);"
+    " only then start the cluster on this node again"
+)
+"""The advice if the disks and the watchdog could not be examined, so that no other rule reports them."""
+
 
 @rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)
 def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
@@ -63,7 +73,5 @@ def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
             "sbd",
             services,
             "this node neither receives fencing requests from its devices nor feeds a watchdog",
-            # The unit of sbd refuses a manual start.
-            remedy="it starts only with corosync: put the node on standby, then restart corosync"
-            " and pacemaker",
+            remedy=AFTER_FAILURE if stack is None and unit.result == "exit-code" else RESTART,
         )

@@ -30,14 +30,14 @@ If the node was stopped on purpose.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, is_real_name
 from hadoctor.facts.node.membership import Membership
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
-from .._trouble import crm_mon_evidence
+from .._trouble import crm_mon_evidence, unfenceable_nodes
 
 
 @rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
@@ -47,7 +47,12 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
         return
     offline = [member for member in cluster.nodes if member.type == "member" and not member.online]
-    online = {member.name for member in cluster.nodes if member.online}
+    # Different nodes may have been blanked with the same text.
+    online = {
+        member.name
+        for member in cluster.nodes
+        if member.online and (is_real_name(member.name) or not cluster.unshown)
+    }
     for member in offline:
         if member.name in online:
             yield Finding(
@@ -61,7 +66,9 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
                 causes=Condition.NODE_UNCLEAN,
             )
     absent = [member.name for member in offline if member.name not in online]
-    harmless = cluster.quorate and not any(member.unclean for member in cluster.nodes)
+    # A cluster is meant to survive the loss of a node. If it cannot fence the node, that is the error.
+    unclean = {member.name for member in cluster.nodes if member.unclean}
+    harmless = cluster.quorate and unclean.issubset(unfenceable_nodes(cluster))
     if absent:
         yield Finding(
             f"node {quoted(absent)} is offline"

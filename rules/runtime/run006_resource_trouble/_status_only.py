@@ -11,6 +11,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.thing import Thing, resources
 
+from .._trouble import stopped_unfencing_device
 from ._standing_still import is_explainable
 
 
@@ -84,6 +85,14 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
 def cluster_obstacle(cluster: ClusterState) -> str:
     """Returns what keeps the cluster from starting any resource, or an empty string if the status shows
     nothing."""
+    device = stopped_unfencing_device(cluster)
+    return obstacle_to_devices(cluster) or (
+        device and f"it probably waits for '{device}' to unfence the nodes"
+    )
+
+
+def obstacle_to_devices(cluster: ClusterState) -> str:
+    """Returns the obstacle if it is not a fence device, and so may hold back the fence devices too."""
     online = [node for node in cluster.nodes if node.online]
     # With no-quorum-policy=ignore, resources run without quorum. So missing quorum is only an obstacle if
     # nothing runs.

@@ -32,6 +32,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import (
     ClusterState,
+    FailedOn,
     Instances,
     by_resource,
     explain_exit_code,
@@ -92,6 +93,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
                 why=explain_exit_code(failure),
                 fix=fix,
                 about=resource.about,
+                data=FailedOn((failure.node,), (failure,)) if cluster.unshown else None,
             )
             continue
         yield Finding(

@@ -7,6 +7,9 @@ SAP HANA's system replication is off on a node whose database the cluster manage
 The second field of the attribute `hana_<sid>_roles` is P on the primary and S on the secondary. N means that the
 database is neither. The agent does not start or promote such a database.
 
+A pasted status may also show the state SFAIL: the secondary is not in sync, so the cluster will not promote it. That
+is a warning.
+
 ## When to ignore it
 
 While replication is being set up, with the cluster in maintenance mode.
@@ -45,6 +48,19 @@ from .._trouble import crm_mon_evidence
     causes=Condition.RESOURCE_DOWN,
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
+    for state in cluster.attributes if cluster.unshown else ():
+        if state.value == "SFAIL":
+            yield Finding(
+                "HANA's secondary is not in sync (SFAIL)"
+                + (f" on '{state.node}'" if state.node else ""),
+                at=crm_mon_evidence(f'name="{state.name}" value="SFAIL"'),
+                why="the cluster will not promote it if the primary fails",
+                severity=Severity.WARNING,
+                fix=guided(
+                    "on the primary, as <sid>adm: HDBSettings.sh systemReplicationStatus.py"
+                ),
+                about=resources(state.name),
+            )
     roles = [attribute for attribute in cluster.attributes if attribute.name.endswith("_roles")]
     # The second field of hana_<sid>_roles is P (primary), S (secondary) or N (neither).
     unreplicated = [role for role in roles if role.value.split(":")[1:2] == ["N"]]

@@ -7,6 +7,9 @@ A fence device has failed its start or monitor.
 It will probably also fail when a node must be fenced. Then nothing of that node is started elsewhere. The usual
 causes are a wrong password, a changed address, and a management network that cannot be reached.
 
+If a pasted status also shows an unclean node, the device is reported as the cause of everything that waits for
+fencing, provided that it is named after that node or that no device works.
+
 ## When to ignore it
 
 Never.
@@ -35,12 +38,14 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, stopped_resources
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
+from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
 
-from .._trouble import TroubleKind, find_troubles
+from .._trouble import TroubleKind, find_troubles, stopped_unfencing_device, unfenceable_nodes
 from . import with_agent_message
 
 FAILED_STATES = (
@@ -60,6 +65,7 @@ FAILED_STATES = (
     shows=Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY,
 )
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
+    unfenceable, unfencing = unfenceable_nodes(cluster), stopped_unfencing_device(cluster)
     for trouble in find_troubles(cluster, *FAILED_STATES, fencing=True):
         works = trouble.state in (TroubleKind.BANNED, TroubleKind.RECOVERED)
         banned = ", ".join(count.node for count in trouble.instances.banned)
@@ -72,4 +78,16 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             else "it will probably fail when a node must be fenced",
             Severity.WARNING if works else None,
         )
+        if lost := [name for name, device in unfenceable.items() if device == trouble.instances.id]:
+            finding = finding._replace(
+                why=f"{quoted(lost)} cannot be fenced, so the cluster does not recover its resources",
+                severity=None,
+                causes=Condition.NODE_UNCLEAN | Condition.FENCING_PENDING,
+            )
+        elif trouble.instances.id == unfencing and not works:
+            finding = finding._replace(
+                why="it must unfence a node before any resource can start there",
+                about=(*finding.about, *resources(*stopped_resources(cluster))),
+                causes=Condition.RESOURCE_STOPPED,
+            )
         yield with_agent_message(finding, log, (trouble.instances.first.agent,))

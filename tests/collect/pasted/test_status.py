@@ -168,7 +168,8 @@ def test_a_later_success_ends_a_failed_fencing():
     line = "* reboot of b by a for pacemaker-controld.1@a last failed{} at 2026-03-02 11:39:30Z"
     (event,) = facts(line.format(" (No route)"))[FenceHistory].events
     assert (event.delegate, event.reason) == ("a", "No route")
-    assert not facts(line.format(" (a later attempt succeeded)"))
+    superseded = facts(line.format(" (a later attempt succeeded)"))
+    assert (FenceHistory in superseded, len(superseded[ClusterState].quoted)) == (False, 1)
 
 
 @pytest.mark.parametrize(

@@ -14,50 +14,75 @@ from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.collect.pasted.readers.log import read_log_lines
 from hadoctor.collect.probe.fencing import read_history
 from hadoctor.collect.probe.pacemaker import read_cluster
-from hadoctor.collect.probe.query import parse_xml_output
+from hadoctor.facts.logs.events import quotable
 from hadoctor.facts.node.cluster import ClusterState, NoCluster
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.membership import Quorate
+from hadoctor.source import Source
 
 # Pacemaker's status: `pcs status`, `crm status` and `crm_mon`, as text and XML.
 
 _STATUS_COMMANDS = (
-    r"(?:\S*/)?(?:crm_mon\b|crm (?:status|resource (?:status|show|list)$)|pcs (?:cluster status"
+    r"(?:[^\s<]*/)?(?:crm_mon\b|crm (?:status|resource (?:status|show|list)$)|pcs (?:cluster status"
     r"|status(?: (?:--full|nodes|resources|cluster|xml)\b| ?$| ?\|)"
     r"|(?:resource|stonith)(?: status\b| show$|$)|stonith history(?: show\b|$)))"
 )
 _NOT_RUNNING = (
     r"\s{0,8}(?:(?:Error|ERROR|error|crm_mon|status|crm_mon \(rc=\d+\)): ){0,4}"
     r"(?:[Cc]luster is not (?:currently running|available) on this node"
-    r"|(?:Connection to cluster failed|Could not connect to (?:the CIB|pacemakerd|the cluster))"
+    r"|(?:Connection to cluster failed|Could not connect to (?:the CIB|pacemakerd|launcher|the cluster))"
     r": (?:Transport endpoint is not connected|Connection refused)"
     r"|(?:running cibadmin -\w+: )?Signon to CIB failed: Transport endpoint is not connected"
     r"|error running crm_mon, is pacemaker running)"
 )
 _BAD_CONF = r"\s{0,8}Error: (?=Unable to parse corosync config: )"
 _XML = r'\s{0,40}<(?:crm_mon version=|pacemaker-result [^>]{0,80}request="\S{0,40}crm_mon)'
+_XML_TROUBLE = r'<failure |\b(?:failed|unclean|blocked)="true"|status="failed"|\bonline="false"'
 
 
 def _read_status(part: Part) -> Iterator[PartData]:
     if start := re.search(f"(?m)^{_XML}", part.text):
-        root = parse_xml_output("crm_mon", part.text[start.start() :])
-        if root is not None and (state := read_cluster(root)):
-            yield _status_data(state._replace(unshown=("configuration",)), read_history(root))
+        yield from _read_xml_status(part.text[start.start() :])
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
-        yield PartData(facts={NoCluster: NoCluster(refusal[0].strip())})
+        # The status from another node may follow without a prompt.
+        rest = _read_text_status(re.sub(f"(?m)^{_NOT_RUNNING}.*", "", part.text))
+        yield PartData(facts={NoCluster: NoCluster(refusal[0].strip()), **rest.facts})
     elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
         yield from read_log_lines(part._replace(text=complaint[1]))
     else:
-        lines = list(status_entries(part.text))
+        yield _read_text_status(part.text)
+
+
+def _read_text_status(text: str) -> PartData:
+    lines = list(status_entries(text))
+    return _status_data(parse_status(lines), read_plain_fence_history(line.text for line in lines))
+
+
+def _read_xml_status(text: str) -> Iterator[PartData]:
+    """Reads the XML of crm_mon up to the first damage, and quotes the failures that come after it."""
+    from hadoctor.syntax.xml import parse
+
+    data = text.encode("utf-8", "replace")
+    root = parse(Source("crm_mon", data)).root
+    if root is None:
+        return
+    last_read = max(element.head_end for element in root.walk())
+    rest = data[last_read:].decode("utf-8", "replace").splitlines()
+    quoted = tuple(quotable(line.strip()) for line in rest if re.search(_XML_TROUBLE, line))
+    if state := read_cluster(root):
         yield _status_data(
-            parse_status(lines), read_plain_fence_history(entry.text for entry in lines)
+            state._replace(unshown=("configuration",), quoted=quoted), read_history(root)
         )
+    elif quoted:
+        yield _status_data(parse_status([])._replace(quoted=quoted), read_history(root))
 
 
 def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
     facts: dict[type, Any] = {FenceHistory: history} if history.events else {}
-    # A state equal to that of an empty text shows nothing.
-    if state != parse_status([]):
+    # A state equal to that of an empty text shows nothing. It is still needed if a fencing failed before
+    # another one succeeded, because only a pasted status gets a finding for that.
+    outcomes = {event.status for event in history.events}
+    if state != parse_status([]) or outcomes >= {"failed", "success"}:
         facts[ClusterState] = state
     if state.dc:
         facts[Quorate] = Quorate(state.quorate)
