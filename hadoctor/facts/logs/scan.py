@@ -156,7 +156,8 @@ class Scanner:
                 blocks_by_shape.clear()
             sampled = distinct & self._sampled
             blocks_by_shape.update(wanted | sampled)
-            if samples := {shape for shape in sampled if blocks_by_shape[shape] <= _RARE_BLOCKS}:
+            samples = {shape for shape in sampled if blocks_by_shape[shape] <= _RARE_BLOCKS}
+            if samples:
                 hits = sorted({*hits, *_last_of_each(shapes, samples)[:_MAX_SAMPLES]})
             rare = any(blocks_by_shape[shape] <= _RARE_BLOCKS for shape in wanted)
             # A block after a rare one counts as rare too, because the incident may continue in it.
@@ -211,7 +212,8 @@ class Scanner:
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
         for index in find_clue_lines(self._clues, lines):
             keys = matching_keys(self._keys, lines[index])
-            if known := [key for key in keys if key[2] != SAMPLE]:
+            known = [key for key in keys if key[2] != SAMPLE]
+            if known:
                 self._wanted[new[index]] = known
             elif keys:
                 self._sampled.add(new[index])
