@@ -13,6 +13,7 @@ import pytest
 from hadoctor.cli.check import run_check
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
+from hadoctor.collect.pasted.part import plain_lines
 from hadoctor.diagnosis.pasted_nodes import split_into_parts
 
 FOLDER = Path(__file__).parents[3] / "fixtures/pasted"
@@ -50,7 +51,8 @@ def run(capsys):
     ],
 )
 def test_prompts_tell_the_command_and_the_node(prompt, node):
-    (found,) = split_into_parts("", ["Hello", f"{prompt}cat /etc/hosts", "192.0.2.1 oak1"])
+    lines = plain_lines(f"Hello\n{prompt}cat /etc/hosts\n192.0.2.1 oak1\n".encode())
+    (found,) = split_into_parts("", lines)
     assert found.part == ("192.0.2.1 oak1\n", node, "cat /etc/hosts", 3)
 
 
