@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Callable, Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import Annotated, NoReturn
 
@@ -45,6 +45,7 @@ from hadoctor.collect.inputs.language import (
 from hadoctor.engine.baseline import finding_objects, fingerprint
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
 from hadoctor.model.cib.text import render
@@ -55,7 +56,7 @@ from hadoctor.report import forecast as report
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart, PlanOutcome
 from hadoctor.scheduler.plan.corosync import affected_programs
 from hadoctor.scheduler.plan.corosync import predict as predict_corosync
-from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction
+from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.predict import (
     TIMEOUT,
     ConfigurationText,
@@ -313,6 +314,11 @@ class _Predictor:
             parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
         elif change and (notes := tuple(non_corosync_notes(change.commands))):
             parts["pacemaker"] = PacemakerPrediction(LoadMode.COMMANDS, unknown=notes), ([], [])
+        if damage := tuple(_damage_notes(subjects)):
+            part, difference = parts.get("pacemaker", (None, ([], [])))
+            if not isinstance(part, PacemakerPrediction):
+                part = PacemakerPrediction(LoadMode.COMMANDS)
+            parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
         differences = [difference for _, difference in parts.values()]
         return Forecast(
             name,
@@ -407,6 +413,15 @@ class _Predictor:
             hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
             fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
         return cluster
+
+
+def _damage_notes(subjects: Iterable[Subject]) -> Iterator[PredictionNote]:
+    """Yields a note for each place at which a shell does not run a script as it was read."""
+    for file in (subject.facts.get(PacemakerFile) for subject in subjects):
+        for finding in file.damage if isinstance(file, PacemakerFile) else ():
+            # The first ten places are enough: CRLF is in every line.
+            for at in (finding.at, *(note.at for note in finding.notes[:9])):
+                yield PredictionNote(finding.message, at)
 
 
 def _changes_only_corosync(script: Subject, source: Source) -> bool:

@@ -42,7 +42,7 @@ from hadoctor.collect.inputs.snapshot import (
     installed_targets,
     subjects,
 )
-from hadoctor.collect.pasted.excerpts import PastedConfig, extract_configs
+from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
 from hadoctor.collect.pasted.part import (
     FENCE,
     LocatedPart,
@@ -333,7 +333,7 @@ def _build_member(
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
         prefix or node.name,
-        (*partial, *subjects(node, targets, prefix, readers)),
+        (*partial, *subjects(node, targets, prefix, {**blanked_readers(node), **readers})),
         targets,
     )
 

@@ -150,6 +150,8 @@ class PacemakerFile(NamedTuple):
     """The settings that commands change in an existing corosync.conf, as a partial file."""
     unchecked: tuple[Unchecked, ...] = ()
     """Commands that change something that the text does not show."""
+    damage: tuple[Finding, ...] = ()
+    """Why a shell does not run the commands of this script as they were read."""
 
     def findings(self, topic: Topic) -> Iterator[Finding]:
         """Yields the rejections about a topic as findings."""

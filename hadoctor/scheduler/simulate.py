@@ -14,6 +14,7 @@ import os
 import re
 import time
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from hadoctor.collect.probe.world import ENVIRONMENT, FOLDERS, SCRATCH_VARIABLES
@@ -26,6 +27,7 @@ from hadoctor.scheduler.transition import (
     read_transition,
     text_to_xml,
 )
+from hadoctor.util.files import cleanup_on_signals
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
 
 if TYPE_CHECKING:
@@ -86,6 +88,7 @@ class Scheduler:
         self._truncates_xml = False
         """Whether crm_simulate has turned out to cut its XML short if options change the CIB, as in
         3.0.0."""
+        self._cleanup = ExitStack()
         self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
         if on is not None:
             from hadoctor.collect.remote.world import Simulator
@@ -93,10 +96,13 @@ class Scheduler:
             self._runner = Simulator(on)
 
     def __enter__(self) -> Scheduler:
+        # The folder of a run has a copy of the CIB, with its passwords.
+        self._cleanup.enter_context(cleanup_on_signals())
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._runner.close()
+        with self._cleanup:
+            self._runner.close()
 
     @property
     def seconds_left(self) -> float:

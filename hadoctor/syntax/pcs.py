@@ -96,7 +96,8 @@ class Invocation(NamedTuple):
 
 def parse_commands(source: Source) -> Iterator[Invocation]:
     comments_above: list[Span] = []
-    for line in parser_for("pcs").parse(f"{source.text}\n").children:
+    # A backslash at the end of the text takes the first of the two line ends.
+    for line in parser_for("pcs").parse(f"{source.text}\n\n").children:
         # A line has a command, a comment, or both. The comment is a token, which is a `str`; the command is
         # a tree.
         parts: list[Any] = cast(Any, line).children

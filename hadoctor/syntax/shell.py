@@ -96,6 +96,25 @@ class ShellStep(NamedTuple):
     """The operator before the node, such as `&&` or `|`."""
 
 
+class Damage(Enum):
+    """Something that the parser forgives, but a shell does not. The value describes it to the user."""
+
+    BLANK = "a blank after a backslash, so the line is not continued"
+    CR = "the line ends are CRLF, not LF"
+    PROMPT = "a shell prompt was copied with the command"
+    QUOTE = "a quote is not closed"
+    PARENTHESIS = "a parenthesis is not quoted"
+    MARKER = "blanks next to the end marker, so the here-document does not end"
+
+
+class Forgiven(NamedTuple):
+    """A place at which the parser has read what was meant, and not what a shell reads."""
+
+    damage: Damage
+    start: int
+    end: int
+
+
 MAX_NESTING = 24
 """The maximum depth of compound commands and substitutions. It limits the recursion of the parser."""
 _CLUSTER_SHELL = r"(?:sudo |/usr/s?bin/)?(?:pcs|crm)\s"
@@ -110,10 +129,14 @@ ROOT_PROMPT = re.compile(
     rf"#[ \t]+(?={_CLUSTER_SHELL}|(?:sudo|ssh|cat|tee|export|docker|podman|for \w+ in) |\w+=\S)"
 )
 """Matches a lone `#` as a prompt. It looks like a comment, so a typical command must follow."""
-_BLANKS = re.compile(r"(?:[ \t]|\r(?=\n)|\\[ \t]*\r?\n(?:[ \t]*> (?!/))?)*")
+_BLANKS = re.compile(r"(?:[ \t]|\r{1,9}(?=\n)|\\[ \t\r]*\n(?:[ \t]*> (?!/))?)*")
 """Matches blanks and continued lines, with the prompt `> ` that a shell prints on the next line."""
+_DAMAGE_IN_BLANKS = re.compile(
+    r"(?<=\\)(?P<BLANK>[ \t][ \t\r]*)|(?P<CR>\r+)|(?P<PROMPT>> )(?=[\w-]+=|[\w:-]+ +[a-z-])"
+)
+"""Matches the damage in a match of `_BLANKS`. Before a single word, `>` is a redirection."""
 _REST_OF_LINE = re.compile(r"[^\r\n]*")
-_LOGICAL_LINE = re.compile(r"(?:[^\r\n]*\\[ \t]*\r?\n)*[^\r\n]*")
+_LOGICAL_LINE = re.compile(r"(?:[^\r\n]*\\[ \t\r]*\n)*[^\r\n]*")
 _OPERATOR = re.compile(r";;&?|;&|&&|\|\||\|&?|;|&(?!>)|[\r\n]")
 _PLACEHOLDER = (
     r"\{\{.{0,300}?\}\}|\{%.{0,300}?%\}|<%.{0,300}?%>|(?<!cat)(?<!cat )<<\w{1,60}>>"
@@ -123,12 +146,12 @@ _PLACEHOLDER = (
 _REDIRECTION = re.compile(rf"(?!{_PLACEHOLDER})(?:\d?(?:<<<|<<-?|>>|[<>]&|>\||<>|[<>])|&>>?)(?!\()")
 _EXPANSION = (
     r"(?P<variable>\$(?:[A-Za-z_]\w*|[\d@*]|\{(?:\w+|[@*])\}|\{\w+:?[-=?][^{}\n]{0,200}\}))"
-    r"|(?P<commands>\$\((?!\())|(?P<join>\\\r?\n)"
+    r"|(?P<commands>\$\((?!\())|(?P<join>\\\r*\n)"
     r"|(?P<unknown>\$\{(?:[^{}\n]|\{[^{}\n]{0,200}\}){0,300}\}|\$[?$!#]|\$\(\(.{0,300}?\)\)"
     r"|`(?:[^`\n\\]|\\[\s\S]){0,2000}`|\{\{.{0,300}?\}\}|<%.{0,300}?%>)"
 )
 _UNQUOTED_PART = re.compile(
-    rf"(?P<text>[^ \t\r\n'\"\\$`<>|&;(){{]+)|(?!\\[ \t]*\r?\n[ \t>]|\\[ \t]+\r?\n)(?:{_EXPANSION}"
+    rf"(?P<text>[^ \t\r\n'\"\\$`<>|&;(){{]+)|(?!\\\r*\n[ \t>]|\\\r*[ \t][ \t\r]*\n)(?:{_EXPANSION}"
     rf"|(?P<placeholder>{_PLACEHOLDER}|\$'(?:[^'\\\n]|\\.){{0,300}}'|(?<==)\([^()]{{0,4000}}\))"
     r"|(?P<process>[<>]\()|(?P<escape>\\[^\r\n])|(?P<quote>['\"])|(?P<other>[$`{\\]))",
     re.ASCII,
@@ -187,6 +210,10 @@ class Parser:
         """The here-documents whose text begins after the current line."""
         self.closers: list[Collection[str]] = []
         """For each open construct, the keywords that close it."""
+        self.comment_end = -1
+        """The end of the last comment. To a shell, a CR there is part of the comment."""
+        self.forgiven: list[Forgiven] = []
+        """The places that a shell would read in another way."""
 
     def _peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         return pattern.match(self.text, self.at, self.end)
@@ -197,14 +224,25 @@ class Parser:
             self.at = match.end()
         return match
 
+    def _skip_blanks(self) -> bool:
+        """Consumes blanks and continued lines, and returns whether any text is left."""
+        start = self.at
+        self._take(_BLANKS)
+        if start != self.comment_end and self.text[start : self.at].strip(" \t"):
+            # The search goes a little further, to see the words after a prompt.
+            limit = min(self.end, self.at + 80)
+            for match in _DAMAGE_IN_BLANKS.finditer(self.text, start, limit):
+                if match.start() < self.at:
+                    self.forgiven.append(Forgiven(Damage[match.lastgroup or ""], *match.span()))
+        return self.at < self.end
+
     def steps(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to a keyword that closes this construct or an enclosing one."""
         steps: list[ShellStep] = []
         last_operator = ""
         self.closers.append(closers)
         self.depth += 1
-        # `_BLANKS` always matches, even if there are no blanks.
-        while self._take(_BLANKS) and self.at < self.end:
+        while self._skip_blanks():
             if self.at_line_start and (line := self._begin_line()):
                 steps.append(ShellStep(line, ""))
             elif (keyword := self._peek(_KEYWORD)) and any(
@@ -236,13 +274,16 @@ class Parser:
         if match := self._peek(self.verbatim):
             self._take(_LOGICAL_LINE)
             return RawLine(match.lastgroup or "", match.start(), self.at)
-        if not self._take(PROMPT) and self.root:
-            self._take(ROOT_PROMPT)
+        prompt = self._take(PROMPT) or (self.root and self._take(ROOT_PROMPT))
+        # Before other words, or with `>`, the text may be valid shell syntax.
+        if prompt and ">" not in prompt[0] and self._peek(re.compile(_CLUSTER_SHELL)):
+            self.forgiven.append(Forgiven(Damage.PROMPT, *prompt.span()))
         return None
 
     def _comment(self) -> RawLine:
         start = self.at
         self._take(_REST_OF_LINE)
+        self.comment_end = self.at
         return RawLine("comment", start, self.at)
 
     def _read_here_documents(self) -> None:
@@ -256,6 +297,9 @@ class Parser:
                 self.at = self.text.find("\n", self.at, self.end) + 1 or self.end
                 line = self.text[start : self.at]
                 if line.strip() == document.marker:
+                    if line.lstrip("\t" * document.indented).rstrip("\r\n") != document.marker:
+                        end = start + len(line.rstrip("\r\n"))
+                        self.forgiven.append(Forgiven(Damage.MARKER, start, end))
                     break
                 start += len(line) - len(line.lstrip("\t")) if document.indented else 0
                 document.bits.extend(self._document_line(start, literal=document.literal))
@@ -336,11 +380,11 @@ class Parser:
         start = end = self.at
         command = SimpleCommand(start if self.lead is None else self.lead, start, start)
         self.lead = None
-        while self._take(_BLANKS) and self.at < self.end:
+        while self._skip_blanks():
             if self.text.startswith("#", self.at):
                 command.comment = self._comment()
             elif redirection := self._take(_REDIRECTION):
-                self._take(_BLANKS)
+                self._skip_blanks()
                 self._redirect(command, redirection[0], self._word())
             elif word := self._word():
                 command.words.append(word)
@@ -348,6 +392,9 @@ class Parser:
                 # pcs's rules have parentheses, and guides do not always quote them.
                 match = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
                 assert match is not None
+                # After a sign, as in `@(a|b)`, it may be a pattern of bash.
+                if self.text[match.start() - 1] not in "@!?*+$":
+                    self.forgiven.append(Forgiven(Damage.PARENTHESIS, *match.span()))
                 command.words.append([WordPart(WordPartKind.TEXT, *match.span())])
             else:
                 break
@@ -376,6 +423,8 @@ class Parser:
 
     def _word_part(self, match: re.Match[str], *, quoted: bool) -> WordPart:
         """Returns the part of a word for a match, and parses the commands of a substitution."""
+        if match.lastgroup == "join" and "\r" in match[0]:
+            self.forgiven.append(Forgiven(Damage.CR, match.start() + 1, match.end() - 1))
         if kind := _KIND_BY_GROUP.get(match.lastgroup or ""):
             return WordPart(kind, *match.span(), quoted)
         steps = self._body(")") if self.depth <= MAX_NESTING else []
@@ -386,6 +435,7 @@ class Parser:
         quote = self.text[start]
         closed = _QUOTED_STRINGS[quote].match(self.text, start, self.end)
         if closed is None or self._is_runaway_quote(closed):
+            self.forgiven.append(Forgiven(Damage.QUOTE, start, self.at))
             return [WordPart(WordPartKind.STRAY, start, self.at)]
         if quote == "'":
             inside = [WordPart(WordPartKind.TEXT, self.at, closed.end() - 1, quoted=True)]

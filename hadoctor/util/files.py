@@ -7,7 +7,9 @@ import errno
 import os
 import signal
 import stat
+import sys
 import tempfile
+import threading
 from collections.abc import Iterator
 
 # Replaces the content of a file so that it is never half-written. Owner, mode, extended attributes
@@ -31,6 +33,23 @@ def deferred_signals() -> Iterator[None]:
         yield
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+@contextlib.contextmanager
+def cleanup_on_signals() -> Iterator[None]:
+    """Turns the signals that would end the program at once into SystemExit, so that the block can remove
+    its files. Signals that are ignored or have a handler stay as they are."""
+    # Only the main thread may set a handler.
+    numbers = STOP_SIGNALS if threading.current_thread() is threading.main_thread() else ()
+    fatal = [number for number in numbers if signal.getsignal(number) is signal.SIG_DFL]
+    for number in fatal:
+        # This is the exit code that shells report for an end by the signal.
+        signal.signal(number, lambda received, _frame: sys.exit(128 + received))
+    try:
+        yield
+    finally:
+        for number in fatal:
+            signal.signal(number, signal.SIG_DFL)
 
 
 def replace(path: str, data: bytes, expected: bytes | None = None) -> int:

@@ -88,6 +88,9 @@ class Sandbox:
             for process in tuple(self._running):
                 process.kill()
             time.sleep(0.01)
+        # A signal may have interrupted the removal of a folder.
+        for folder in tuple(self._folders):
+            shutil.rmtree(folder, ignore_errors=True)
 
     def _run_in(self, folder: str, job: SandboxJob) -> SandboxResult:
         if self._closed:

@@ -10,7 +10,8 @@ there is a comment between continued lines. Such a comment ends the statement, a
 statement of its own.
 
 If the whole text is affected (UTF-16, colours, line numbers, a template), one finding names the cause. In a
-shell script, `$role` and `#uname` need a backslash, or they never reach the crm shell.
+shell script, `$role` and `#uname` need a backslash, or they never reach the crm shell. A blank
+after a backslash, CRLF or a typographic dash also keeps a script from running as it was meant.
 
 ## When to ignore it
 
@@ -45,6 +46,7 @@ def crm_dump_unparseable(file: PacemakerFile) -> Findings:
     if file.notation == "crm":
         if file.altered:
             yield file.altered
+        yield from file.damage
         yield from file.findings(Topic.SYNTAX)
         for at in file.variables:
             yield Unchecked("the statement contains a variable of the script", at)

@@ -10,6 +10,9 @@ the resource or constraint.
 In a rule, `#uname` needs a backslash or quotes. Otherwise the shell takes it and the rest of the line for a
 comment.
 
+A script is run as it is. A blank after a backslash ends the command, and pcs gets typographic dashes and
+quotes, no-break spaces and the CR of CRLF as parts of its arguments. One finding names each such cause.
+
 Other commands that hadoctor does not understand are listed as not checked (`-v`).
 
 ## When to ignore it
@@ -43,6 +46,7 @@ from hadoctor.rule import Findings, rule
 @rule("PCM270", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def pcs_command_unreadable(file: PacemakerFile) -> Findings:
     if file.notation == "pcs":
+        yield from file.damage
         yield from file.findings(Topic.SYNTAX)
         yield from file.not_understood
         yield from file.unchecked

@@ -9,6 +9,8 @@ rules check the rest of the file.
 
 In a template, script or document, placeholders are normal. There they are only listed as not checked.
 
+A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text.
+
 ## When to ignore it
 
 If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.embedded import EmbeddedPart
@@ -16,12 +17,20 @@ from hadoctor.collect.inputs.language import (
     may_have_placeholders,
     too_large,
 )
+from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.facts import Facts
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Input, Subject, Template, allow_no_edit, with_parts
-from hadoctor.finding import Unchecked
+from hadoctor.finding import Finding, Unchecked
 from hadoctor.source import Source, TooLargeError
 from hadoctor.target import Targets
 from hadoctor.util.secrets import mentions_secret
+
+_BREAK_A_SCRIPT = {
+    *(Alteration.UTF16, Alteration.UTF32, Alteration.CR, Alteration.SEPARATORS),
+    *(Alteration.NUMBERS, Alteration.VISIBLE_ENDS),
+}
+"""The alterations with which no script runs. Others, such as colour codes, may be text that it prints."""
 
 
 def read_configuration(
@@ -44,6 +53,46 @@ def read_configuration(
     # those in the file, as they do for a compressed file, so no edit can be applied.
     shifted = subject.read is None and subject.source.file.data != recognised.data
     return subject._replace(allows=allow_no_edit) if shifted or recognised.compressed else subject
+
+
+def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
+    """Reads a configuration from a pasted text. The values that were blanked in it are unknown."""
+    subject = read_configuration(
+        source.name, Recognised(kind, "", source.data, source.data), targets, None
+    )
+    if isinstance(subject, Input) or subject.source is None or not may_be_blanked(source.data):
+        return subject
+    from hadoctor.collect.inputs import templates
+
+    def read(text: Source) -> Subject | Input:
+        return _read_plain(text, subject.input.kind, targets, None)
+
+    # `subject.source` is the restored text, or the commands that were found in it.
+    template = templates.subject_of_template(
+        subject.source, subject.input.kind, targets, read, pasted=True
+    )
+    if isinstance(template, Subject):
+        return template._replace(parts=subject.parts)
+    return subject
+
+
+def may_be_blanked(data: bytes) -> bool:
+    """Returns whether a text may have blanked values. This quick test saves a full search of others."""
+    signs: tuple[bytes, ...] = (
+        b"***",
+        b"xxx",
+        b"XXX",
+        b"xx:",
+        b":xx",
+        b"a.b.c.d",
+        b"=<",
+        b": <",
+        b"=[",
+        b": [",
+    )
+    signs += (b'="[', b'="<', b'="(', b'="*')
+    octet = rb"\.(?:(?<=[xyzXYZ*#?]\.)\d|\d{0,2}[xyzXYZ*#?]{1,3}(?![A-Za-z]))"
+    return any(sign in data for sign in signs) or re.search(octet, data) is not None
 
 
 def _read_restored(
@@ -69,7 +118,23 @@ def _read_restored(
         # Tags may look like alterations, and placeholders are the first thing to fix. So the finding about
         # the alteration is left out.
         return subject
-    return altered.with_alteration_finding(subject, file, recognised.alterations, characters)
+    subject = altered.with_alteration_finding(subject, file, recognised.alterations, characters)
+    known = subject.facts.get(PacemakerFile)
+    is_broken = embedded.is_script(file) and _BREAK_A_SCRIPT.intersection(recognised.alterations)
+    if is_broken and isinstance(known, PacemakerFile) and known.altered:
+        known = known._replace(altered=None, damage=(known.altered, *known.damage))
+        return subject._replace(facts=subject.facts.with_({PacemakerFile: known}))
+    return subject
+
+
+def _with_damage(subject: Subject, damage: tuple[Finding, ...]) -> Subject:
+    """Returns the subject of a script with the findings that say why a shell does not run it."""
+    file = subject.facts.get(PacemakerFile)
+    if not damage or not isinstance(file, PacemakerFile):
+        return subject
+    return subject._replace(
+        facts=subject.facts.with_({PacemakerFile: file._replace(damage=damage)})
+    )
 
 
 def _read_with_parts(
@@ -92,13 +157,21 @@ def _read_with_parts(
     answer = isinstance(template, Template) and not template.readings and template.answer
     if isinstance(answer, Unchecked) and not others:
         return first.input._replace(error=answer.why)
-    return first._replace(parts=tuple(other for other in others if isinstance(other, Subject)))
+    members = [first, *(other for other in others if isinstance(other, Subject))]
+    fixes = (finding.fix for part in parts for finding in part.damage if finding.fix)
+    if repairs := {edit for fix in fixes for edit in fix.edits}:
+        # Until the script is repaired, its words may not be where a shell sees them.
+        members = [member._replace(allows=repairs.__contains__) for member in members]
+    return members[0]._replace(parts=tuple(members[1:]))
 
 
 def _read_embedded(part: EmbeddedPart, targets: Targets, beside: str | None) -> Subject | Input:
     """Reads one configuration in a file, and adds the remarks and the filter from the text around it."""
     subject = _read_part(part.source, part.kind, targets, None if part.example else beside)
-    if isinstance(subject, Input) or not (part.keeps or part.example or part.remarks):
+    if isinstance(subject, Input):
+        return subject
+    subject = _with_damage(subject, part.damage)
+    if not (part.keeps or part.example or part.remarks):
         return subject
     if part.example and part.kind != CONF:
         from hadoctor.collect.inputs.pacemaker import as_partial
@@ -118,7 +191,9 @@ def _read_part(source: Source, kind: str, targets: Targets, beside: str | None) 
         return _read_plain(text, kind, targets, beside)
 
     template = None
-    if may_have_placeholders(source.data, kind):
+    if may_have_placeholders(source.data, kind) or (
+        not NOTATIONS[kind].output and may_be_blanked(source.data)
+    ):
         from hadoctor.collect.inputs import templates
 
         template = templates.subject_of_template(source, kind, targets, read)

@@ -13,7 +13,7 @@ from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import CibNames, PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Input, Subject, allow_no_edit
+from hadoctor.facts.subject import PACEMAKER, Input, Subject, Template, allow_no_edit
 from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
 from hadoctor.model.pacemaker.cib_release import targets_for_cib, targets_for_crm
@@ -141,6 +141,14 @@ def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
 def as_partial(subject: Subject) -> Subject:
     """Returns the subject with its configuration marked as partial, so that what is missing may be added
     later, as in a guide that shows the state after some steps."""
+    if isinstance(template := subject.facts.get(Template), Template):
+        readings = tuple(
+            reading._replace(subject=as_partial(reading.subject)) for reading in template.readings
+        )
+        template = template._replace(
+            readings=readings, literal=template.literal and as_partial(template.literal)
+        )
+        return subject._replace(facts=subject.facts.with_({Template: template}))
     pacemaker = subject.facts.get(Pacemaker)
     if not isinstance(pacemaker, Pacemaker) or pacemaker.partial:
         return subject

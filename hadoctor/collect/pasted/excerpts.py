@@ -6,19 +6,19 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.configuration import read_configuration
+from hadoctor.collect.inputs.configuration import may_be_blanked, read_pasted
 from hadoctor.collect.inputs.foreign import UNKNOWN
 from hadoctor.collect.inputs.language import (
+    CIB,
     CONF,
     CRM,
     NOTATIONS,
     PCS,
     PCS_CONFIG,
-    Recognised,
     too_large,
 )
 from hadoctor.collect.inputs.pacemaker import as_partial
-from hadoctor.collect.inputs.snapshot import HOSTS, SBD
+from hadoctor.collect.inputs.snapshot import HOSTS, SBD, NodeSnapshot, NodeText, Readers
 from hadoctor.collect.pasted.part import GAP, PROSE, LocatedPart, Part, Reader, plain_lines
 from hadoctor.collect.pasted.readers.pacemaker import CONFIGURE, SECTIONS, STATEMENTS
 from hadoctor.collect.pasted.split import split, typed_command
@@ -61,7 +61,7 @@ class PastedConfig(NamedTuple):
         kind, data = self.notation, source.data
         if why := too_large(kind, data.lstrip(b"\n")):
             return Input(source.name, kind, why)
-        subject = read_configuration(source.name, Recognised(kind, "", data, data), targets, None)
+        subject = read_pasted(source, kind, targets)
         if isinstance(subject, Input):
             return subject
         if self.whole:
@@ -71,6 +71,15 @@ class PastedConfig(NamedTuple):
                 allows=allow_no_edit, keeps=holds_in_excerpt, example=source.name
             )
         return as_partial(subject)._replace(allows=allow_no_edit, keeps=_is_not_blocking)
+
+
+def blanked_readers(node: NodeSnapshot) -> Readers:
+    """Returns a reader for each whole configuration of a pasted node that may have blanked values."""
+    return {
+        name: PastedConfig(text.origin, name, text.data, whole=True).read
+        for name in (CONF, CIB)
+        if isinstance(text := node.texts.get(name), NodeText) and may_be_blanked(text.data)
+    }
 
 
 def _is_not_blocking(_code: str, finding: Finding) -> bool:

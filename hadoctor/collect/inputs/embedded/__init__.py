@@ -47,6 +47,8 @@ class EmbeddedPart(NamedTuple):
     """Returns whether a finding is valid for this part, given its rule code. See `Subject.keeps`."""
     example: str = ""
     """Identifies the example in a document that this part belongs to. See `Subject.example`."""
+    damage: tuple[Finding, ...] = ()
+    """Why a shell does not run its commands as they were read. See `PacemakerFile.damage`."""
 
 
 class Container(NamedTuple):

@@ -59,5 +59,10 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
 
     kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
     names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
+    # A damaged command does not have the effect that it was read with. `plan` reports it as rejected.
+    faults = () if blocks else script.faults(source, flow, all_steps)
+    lines = {id(fault.calls): fault.calls for fault in faults}
+    damaged = {id(call) for calls in lines.values() for call in calls}
+    kept = [step for step in kept if id(step) not in damaged]
     wanted = is_wanted_script or names & _CLUSTER_PROGRAMS
     return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None

@@ -14,6 +14,7 @@ from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 from hadoctor.syntax.shell import (
     Compound,
+    Forgiven,
     Parser,
     RawLine,
     ShellStep,
@@ -80,6 +81,8 @@ class ShellFlow:
     def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
         self.source, self.verbatim = source, verbatim
         self.recorded: list[Call | OtherLine] = []
+        self.forgiven: list[Forgiven] = []
+        """The places in `source` that a shell would read in another way."""
         self.variables: dict[str, VariableValue | None] = {}
         """The current value of each variable; None if it is unknown."""
         self.scope = ShellScope(ShellText(source), self.variables)
@@ -315,7 +318,12 @@ class ShellFlow:
             return
         inner = DerivedSource(self.source, pieces)
         self.budget -= len(inner.data)
-        steps = Parser(inner.text, (0, len(inner.data)), self.verbatim).steps()
+        parser = Parser(inner.text, (0, len(inner.data)), self.verbatim)
+        steps = parser.steps()
+        self.forgiven += (
+            Forgiven(damage, *inner.in_base(start, end)[1:])
+            for damage, start, end in parser.forgiven
+        )
         outer = self.scope, self.variables, self.undo_log
         self.variables, self.undo_log = {}, []
         self.scope = ShellScope(ShellText(self.source, inner), self.variables)

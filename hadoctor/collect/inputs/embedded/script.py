@@ -10,15 +10,17 @@ from __future__ import annotations
 import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import WITH_COMMENTS, EmbeddedPart, is_script
 from hadoctor.collect.inputs.embedded.flow import Branch, Call, OtherLine, ShellFlow, ShellInput
 from hadoctor.collect.inputs.foreign import without_comments
-from hadoctor.collect.inputs.language import CONF, CRM, NOTATIONS, PCS
-from hadoctor.collect.inputs.restore import plain_pieces
-from hadoctor.finding import Finding
+from hadoctor.collect.inputs.language import CONF, CRM, NOTATIONS, PCS, is_template
+from hadoctor.collect.inputs.restore import BOM, Alteration, plain_pieces
+from hadoctor.finding import Edit, Finding, Fix, Note, guided
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, KEYWORDS, statement_of
-from hadoctor.source import Source
+from hadoctor.model.invalid_text import decode_utf8, look_alikes
+from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import (
     REMARK_PREFIX,
     DerivedSource,
@@ -27,7 +29,7 @@ from hadoctor.syntax.derived import (
     copied_piece,
     origin,
 )
-from hadoctor.syntax.shell import PROMPT, Parser
+from hadoctor.syntax.shell import PROMPT, Damage, Parser
 
 _MAIN = (0, 0)
 """The key of the main part. An alternative has the `Branch` that it is in as its key."""
@@ -49,6 +51,16 @@ _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
 """Input that only answers questions, as in `echo y | crm …`."""
 _POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
 _CLUSTER_COMMAND = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
+_LOGICAL_LINE = re.compile(r"(?:.*\\[ \t\r]*\n)*.*\n?")
+_NAMES_PROGRAM = r"""(?i:pcs|\bcrm[}"']?[ \t\xc2])"""
+_MEANT_AS_TYPED = (
+    r"(?<![^ \t\n])#.*"
+    r"""|(?<![^ \t\n=])(\\?["'])(?!(?<!=["'])(?<!=\\["'])[^"']{0,80}?\b(?:pcs|crm)[ \xc2])"""
+    r"(?:(?!\1)(?:\\[\s\S]|[^\\])){0,2000}\1(?![^\s;&|)\"'])"
+    r"|(?i:description|comment|pass|secret|key)\w{0,20}=(?!\xe2\x80[\x98-\x9e]|\xc2\xab)[^ \t\n\"'\xc2]+"
+)
+"""The parts of a line of a script in which any character may be meant: a comment, a quoted text that is not
+a command for another shell, and free text or a secret without quotes."""
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
@@ -81,9 +93,11 @@ def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[Embedd
     """Returns the configurations in a shell text. `blocks` is explained in `follow_script`."""
     flow = follow_script(source, blocks)
     collector = _PartCollector(flow.source, notes=not blocks and not is_script(source))
-    for step in flow.finish():
+    steps = flow.finish()
+    for step in steps:
         collector.add(step)
-    return list(collector.parts())
+    found = list(collector.parts())
+    return found if blocks else _with_damage(found, faults(source, flow, steps))
 
 
 def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> ShellFlow:
@@ -94,7 +108,8 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
     whole_file = not blocks
     # The text begins after the three bytes of a byte order mark, if it has one.
     blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
-    text, blocks = _with_ascii_pcs_commands(_with_tags_joined(source), blocks)
+    as_is = whole_file and runs_as_is(source)
+    text, blocks = _with_ascii_commands(_with_tags_joined(source), blocks, as_is=as_is)
     flow = ShellFlow(text, re.compile(_VERBATIM_IN_SCRIPT, re.MULTILINE))
     script = whole_file and is_script(source)
     comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
@@ -104,7 +119,9 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
             _VERBATIM_IN_SESSION if session else _VERBATIM_IN_SCRIPT, re.MULTILINE
         )
         root = _has_root_prompts(text.text[start:end], comments=comments, alone=whole_file)
-        flow.follow(Parser(text.text, (start, end), verbatim, session=session, root=root).steps())
+        parser = Parser(text.text, (start, end), verbatim, session=session, root=root)
+        flow.follow(parser.steps())
+        flow.forgiven += parser.forgiven
     return flow
 
 
@@ -133,25 +150,46 @@ def _with_tags_joined(source: Source) -> Source:
     )
 
 
-def _with_ascii_pcs_commands(
-    source: Source, blocks: Sequence[tuple[int, int]]
+def _with_ascii_commands(
+    source: Source, blocks: Sequence[tuple[int, int]], *, as_is: bool
 ) -> tuple[Source, Sequence[tuple[int, int]]]:
-    """Returns the text with ASCII quotes and dashes in its pcs commands, and the new ranges of the blocks.
-    Typographic characters in crm text stay, because `altered.py` reports them."""
-    if source.data.isascii() or b"pcs" not in source.data:
+    """Returns the text with ASCII quotes and dashes in its commands, and the new ranges of the blocks.
+    Typographic characters in crm text stay, because `altered.py` reports them. `as_is` says that a shell
+    runs the text."""
+    if source.data.isascii() or not (as_is or b"pcs" in source.data):
         return source, blocks
     pieces: list[Piece] = []
     moved, size = [], 0
     for block in blocks:
         start = size
-        for line in re.compile(r"(?:.*\\[ \t]*\r?\n)*.*\n?").finditer(source.text, *block):
-            original = Piece(line[0], *line.span())
-            retyped = "pcs" in line[0] and not line[0].isascii()
-            for piece in plain_pieces(original) if retyped else [original]:
+        for line in _LOGICAL_LINE.finditer(source.text, *block):
+            for piece in _retyped(line, as_is=as_is):
                 pieces.append(piece)
                 size += len(piece.text)
         moved.append((start, size))
     return DerivedSource(source, pieces), moved
+
+
+def _retyped(line: re.Match[str], *, as_is: bool) -> Iterator[Piece]:
+    """Yields the pieces of a logical line, with ASCII characters if it may have a cluster command."""
+    text, (at, end) = line.string, line.span()
+    if line[0].isascii() or not re.search(_NAMES_PROGRAM if as_is else PCS, line[0]):
+        yield Piece(line[0], at, end)
+        return
+    for meant in re.compile(_MEANT_AS_TYPED).finditer(text, at, end) if as_is else ():
+        yield from plain_pieces(Piece(text[at : meant.start()], at, meant.start()))
+        yield Piece(meant[0], *meant.span())
+        at = meant.end()
+    yield from plain_pieces(Piece(text[at:end], at, end))
+
+
+def runs_as_is(source: Source) -> bool:
+    """Returns whether a shell runs the file. With prompts and without `#!`, it is a saved session."""
+    return source.text.startswith(("#!", f"{BOM}#!")) or (
+        is_script(source)
+        and not re.search(rf"(?m)^[ \t]*{PROMPT.pattern}{_CLUSTER_COMMAND}", source.text)
+        and not _has_root_prompts(source.text, comments=True, alone=True)
+    )
 
 
 def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
@@ -411,6 +449,135 @@ def _for_crm(piece: Piece) -> Piece:
     left for it to report, and a line end, which would end the statement, becomes a blank."""
     stray = piece.end - piece.start == 1 and piece.text in ("\\'", '\\"')
     return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))
+
+
+# What the readers forgive, but a shell that runs the file does not.
+
+_FAILS_WITH_CR = r"(?m)(?:\A#![^\r\n]*|(?:^|[; \t])(?:fi|done|esac)|^[ \t]*\})(\r+)$"
+"""A line end with which the whole script fails: the interpreter is not found, or a keyword is none."""
+_SAFE_REPLACEMENTS = ("", " ", "-", "--", '"', "'")
+"""Other characters could become syntax of the shell that nobody meant."""
+
+
+class Fault(NamedTuple):
+    """A place in a script at which a shell does something else than what hadoctor has read."""
+
+    cause: str
+    at: Span
+    meant: str | None
+    """The text that belongs there; None if a person has to decide."""
+    calls: Sequence[Call] = ()
+    """The cluster commands that it breaks."""
+
+
+def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> list[Fault]:
+    """Returns the faults of a script that affect its pcs and crm commands, in order. A text that is not run
+    as it is has none."""
+    if not (flow.forgiven or b"\r" in file.data or not file.data.isascii()) or not runs_as_is(file):
+        return []
+    lines = list(_LOGICAL_LINE.finditer(file.text))
+    starts = [line.start() for line in lines]
+
+    def line_of(offset: int) -> int:
+        return bisect_right(starts, origin(flow.source.span(offset, offset + 1)).start) - 1
+
+    on_line: dict[int, list[Call]] = {}
+    after_input: dict[int, list[Call]] = {}
+    for call in steps:
+        if isinstance(call, Call) and call.program.name in (PCS, CRM):
+            # The arguments are on another line than the command if a function passes them on.
+            words = (word.written[0].start for word in call.program.arguments)
+            for number in set(map(line_of, (call.lead.start, *words))):
+                on_line.setdefault(number, []).append(call)
+            if call.input and call.input.content.value:
+                last_line = line_of(call.input.content.value[-1].end - 1)
+                after_input.setdefault(last_line + 1, []).append(call)
+    found = [fault for n in on_line for fault in _look_alikes(file, lines[n], on_line[n])]
+    for damage, start, end in dict.fromkeys(flow.forgiven):
+        at = origin(flow.source.span(start, end))
+        calls = (after_input if damage is Damage.MARKER else on_line).get(line_of(start))
+        if calls and _breaks(damage, at, calls[-1]):
+            found.append(Fault(damage.value, at, _meant(damage, at), calls))
+    if fatal := b"\r" in file.data and re.search(_FAILS_WITH_CR, file.text):
+        found.append(Fault(Damage.CR.value, file.span(*fatal.span(1)), ""))
+    if file.text.startswith(BOM) and (0 in on_line or file.text.startswith(f"{BOM}#!")):
+        mark = file.span(0, len(BOM))
+        found.append(Fault(Alteration.BOM.value, mark, "", on_line.get(0, ())))
+    if is_template(file.name):
+        # Jinja writes LF, whatever the line ends of the template are.
+        found = [fault for fault in found if fault.cause != Damage.CR.value]
+    return sorted(found, key=lambda fault: fault.at.start)
+
+
+def _breaks(damage: Damage, at: Span, call: Call) -> bool:
+    """Returns whether damage has to be reported for a line whose last cluster command is `call`."""
+    text, is_pcs = at.source.text, call.program.name == PCS
+    if damage is Damage.CR and text[at.start - 1] != "\\":
+        # The crm shell strips its last argument, and pcs does not get the end of a later command.
+        last_words = text[max(0, at.start - 200) : at.start].rpartition("\n")[2].rpartition(PCS)[2]
+        return is_pcs and not re.search(r";|\||&&|\)", last_words)
+    # The reader of crm text reports an open quote itself.
+    return is_pcs or damage is not Damage.QUOTE
+
+
+def _meant(damage: Damage, at: Span) -> str | None:
+    """Returns the text that belongs in the place of damage; None if that is not certain."""
+    text = at.source.text
+    written = text[at.start : at.end]
+    if damage is Damage.MARKER:
+        return written.strip()
+    # If a command follows, the backslash may be the mistake.
+    joins_commands = re.match(rf"\s*{_CLUSTER_COMMAND}", text[at.end : at.end + 200])
+    if damage is Damage.CR or (damage is Damage.BLANK and not joins_commands):
+        return None if written.strip() else ""
+    return None
+
+
+def _look_alikes(file: Source, line: re.Match[str], calls: Sequence[Call]) -> Iterator[Fault]:
+    """Yields a fault for each character of a line that was read as the ASCII character it resembles."""
+    if line[0].isascii():
+        return
+    has_secret = any(file.secrets_within(*line.span()))
+    for meant, start, end in _retyped(line, as_is=True):
+        if (written := file.text[start:end]) != meant and (start, written) != (0, BOM):
+            character = decode_utf8(written)
+            # A soft hyphen may stand for a hyphen or for nothing, and any character may belong to a secret.
+            is_safe = meant in _SAFE_REPLACEMENTS and character != "\u00ad" and not has_secret
+            cause = f"{look_alikes()[character][1]} in a command"
+            yield Fault(cause, file.span(start, end), meant if is_safe else None, calls)
+
+
+def _with_damage(found: list[EmbeddedPart], all_faults: Sequence[Fault]) -> list[EmbeddedPart]:
+    """Returns the parts with one finding for each cause, in the first part of the program that it hits."""
+    by_cause: dict[str, list[Fault]] = {}
+    for fault in all_faults:
+        by_cause.setdefault(fault.cause, []).append(fault)
+    found, kinds = list(found), [part.kind for part in found]
+    for alike in by_cause.values() if found else ():
+        hit = (call.program.name for fault in alike for call in fault.calls[:1])
+        number = next((kinds.index(name) for name in hit if name in kinds), 0)
+        found[number] = found[number]._replace(damage=(*found[number].damage, _finding(alike)))
+    return found
+
+
+def _finding(alike: Sequence[Fault]) -> Finding:
+    """Returns the finding for all faults with the same cause."""
+    first, file = alike[0], alike[0].at.source
+    edits = tuple(Edit(fault.at, fault.meant) for fault in alike if fault.meant is not None)
+    fix = Fix("restore the plain text", edits)
+    if len(edits) < len(alike):
+        fix = guided("correct it by hand")
+    elif first.cause == Damage.CR.value and re.match(r".*\r\n", file.text):
+        ends = re.finditer(r"(?<!\r)\r+(?=\n)", file.text)
+        fix = Fix("use LF as the line end", tuple(Edit(file.span(*cr.span()), "") for cr in ends))
+    lines = {fault.at.line: fault.at for fault in reversed(alike)}
+    return Finding(
+        first.cause,
+        first.at,
+        tuple(Note(lines[line], "here too") for line in sorted(lines)[1:]),
+        why="the command fails or does something else; other findings are about what was meant",
+        fix=fix,
+    )
 
 
 # Statements that exclude each other are not a mistake if they are in different blocks, tasks or files.

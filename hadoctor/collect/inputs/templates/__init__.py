@@ -18,9 +18,10 @@ from glob import iglob
 from itertools import islice
 
 from hadoctor.collect.inputs.folders import head_of, is_local_file
-from hadoctor.collect.inputs.language import CIB, CONF, CRM, is_template
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, PCS_CONFIG, is_template
 from hadoctor.collect.inputs.templates import placeholders
 from hadoctor.collect.inputs.templates.placeholders import (
+    BLANKED,
     UNKNOWN,
     Hole,
     Role,
@@ -55,13 +56,15 @@ _REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-
 
 
 def subject_of_template(
-    source: Source, kind: str, targets: Targets, read: Read
+    source: Source, kind: str, targets: Targets, read: Read, *, pasted: bool = False
 ) -> Subject | Input | None:
-    """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text."""
+    """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text.
+
+    `pasted` says that the text is a published copy, so that its blanked values are no mistake."""
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
-    text = _TemplateText(source, kind)
+    text = _TemplateText(source, kind, pasted=pasted)
     if not text.holes and (text.finished or not text.control):
         return None
     blocks = (
@@ -69,6 +72,8 @@ def subject_of_template(
         if len(source.data) <= MAX_TEMPLATE_SIZE
         else None
     )
+    if not blocks and text.only_blanked:
+        return None
     readings = []
     # There are at least four readings, even without conditions, so that the stand-in values vary.
     for number, holds in enumerate(placeholders.conditions_by_reading(blocks, 4) if blocks else ()):
@@ -91,9 +96,9 @@ def subject_of_template(
 class _TemplateText:
     """A text with its tags and holes. A hole is a word or value with placeholders in it."""
 
-    def __init__(self, source: Source, kind: str) -> None:
-        self.source, self.kind = source, kind
-        self.tags = list(placeholders.tags(source.text))
+    def __init__(self, source: Source, kind: str, *, pasted: bool) -> None:
+        self.source, self.kind, self.pasted = source, kind, pasted
+        self.tags = [] if kind == PCS_CONFIG else list(placeholders.tags(source.text))
         bare = placeholders.cover_control_tags(source.text, self.tags)
         self.control = [tag for tag in self.tags if tag.kind != "value"]
         """The tags that print no value: conditions, loops, comments and the like."""
@@ -105,7 +110,8 @@ class _TemplateText:
         # In a finished configuration, what looks like a placeholder may be a real value. One certain
         # placeholder is needed to believe the others.
         if self.finished and not any(map(self._is_certain, self.holes)):
-            self.holes = []
+            self.holes = list(filter(self._is_blanked, self.holes))
+        self.only_blanked = bool(self.holes) and all(map(self._is_blanked, self.holes))
         self._starts = [hole.start for hole in self.holes]
 
     @cached_property
@@ -147,14 +153,35 @@ class _TemplateText:
     def _counts(self, hole: Hole) -> bool:
         """Returns whether a hole is really one. A password may have any character, so it counts only if all
         of it is one placeholder."""
+        if self._is_blanked(hole):
+            # The tools mask secrets themselves, and no rule judges them. In a file that is used, only a
+            # value with a type is certainly not meant as it is.
+            is_free = _is_secret(hole, self.kind) or hole.key == "description"
+            return not is_free and (
+                self.pasted or (self._is_typed(hole) and not self._from_cluster)
+            )
         fills_hole = self.within(hole.start, hole.end) == [(hole.start, hole.end)]
         return not _is_secret(hole, self.kind) or fills_hole
+
+    def _is_blanked(self, hole: Hole) -> bool:
+        """Returns whether a hole has only values that somebody has blanked. In a pasted text, those also
+        include names such as `<ADDRESS>`."""
+        pattern = f"{BLANKED}|(?:<|&lt;)[A-Za-z].*" if self.pasted else BLANKED
+        places = self.within(hole.start, hole.end)
+        return bool(places) and all(
+            re.fullmatch(pattern, self.source.text[start:end]) for start, end in places
+        )
+
+    def _is_typed(self, hole: Hole) -> bool:
+        """Returns whether a hole is the value of an option that takes a number, an address or a keyword."""
+        samples = self._values(hole)
+        return bool(samples) and "/" not in samples[0]
 
     def _is_certain(self, hole: Hole) -> bool:
         """Returns whether a hole is certainly a placeholder, as no real configuration has such a word. The
         parameters of agents can hold commands, patterns and prose."""
         text = self.written(hole)
-        if _is_secret(hole, self.kind):
+        if _is_secret(hole, self.kind) or (self.pasted and self._is_blanked(hole)):
             return False
         if re.search(r"\{\{ ?\w|<%=" if self.kind != CONF else r"\{\{|<%|\$\{", text):
             return True
@@ -165,8 +192,7 @@ class _TemplateText:
         # Where an option takes a number, an address or a keyword, a placeholder cannot be meant literally.
         # In a path it can.
         if hole.role is Role.VALUE:
-            typed = placeholders.sample_values(hole.key, self.kind)
-            return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
+            return self._is_typed(hole) or (self.kind == CONF and "{" in text)
         # Notes and pasted sessions have all kinds of words, so only an invalid id or a variable in a
         # corosync.conf is certain.
         invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
@@ -226,6 +252,9 @@ class _TemplateText:
         """Returns the text that replaces the placeholder `text` in one reading."""
         if hole.role is Role.LINES:
             return ""
+        if self._is_blanked(hole):
+            # Two values that were blanked in the same way need not be the same.
+            rounds = (hole.start, *rounds)
         if choices := self._values(hole):
             return values.value(choices, text, rounds)
         word = values.word(
@@ -292,7 +321,7 @@ def _template_subject(
     baseline_finding = (
         _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
     )
-    raw = read(source) if text.finished and not baseline_finding else None
+    raw = read(source) if (text.finished or text.pasted) and not baseline_finding else None
     undefined, incomplete = _find_uncertainties(text, readings)
     template = Template(
         None if baseline_finding else answer,
@@ -384,7 +413,7 @@ def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Un
     at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
     listed = ", ".join(f"'{name}'" for name in islice(first_uses, _MAX_LISTED))
     listed += f" and {len(first_uses) - _MAX_LISTED} more" if len(first_uses) > _MAX_LISTED else ""
-    if text.finished:
+    if text.finished and not (text.pasted and text.only_blanked):
         return Finding(
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,

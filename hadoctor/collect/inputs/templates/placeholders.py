@@ -10,7 +10,7 @@ from enum import Enum
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.language import CIB, CONF, PCS
+from hadoctor.collect.inputs.language import CIB, CONF, PCS, PCS_CONFIG
 
 UNKNOWN = "\x01"
 """Covers a placeholder in a masked text."""
@@ -27,7 +27,18 @@ _SHELL = (
 """Variables and command substitutions of the shell, except crm syntax such as `$id=` and `$role=`."""
 _AGENT_VARIABLE = r"\$\{?(?:OCF_|HA_|CRM_)"
 """The variables that Pacemaker gives to agents. They are meant literally in a parameter."""
+_OCTET = r"(?:\d{1,3}|\d{0,2}[xXyYzZ*#?]{1,3})"
+BLANKED = (
+    rf"(?<![\w.*-])(?:(?!(?:\d{{1,3}}\.){{3}}\d{{1,3}}(?![\w*#?]))(?:{_OCTET}\.){{3}}{_OCTET}"
+    r"|a\.b\.c\.d|\*{3,40}|[xX]{3,40}(?:\.[\w.-]{1,200})?"
+    r"|(?=[\da-f:]{0,40}[xX]{2})(?:[\da-fxX]{0,4}:){2,7}[\da-fxX]{1,4}"
+    r"|(?i:(?:&lt;|[<\[(*])(?:redacted|hidden|removed|masked|censored)[\w-]{0,40}(?:&gt;|[>\])*]))"
+    r"|REDACTED)(?![\w.*-])"
+)
+"""What people write in the place of a value before they publish a text: `10.0.x.x`, `***`, `xxx`,
+`2001:db8:xxxx::1`, `[REDACTED]`."""
 _STYLES = {
+    PCS_CONFIG: _ANGLES,
     CONF: rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}|(?<=: )\{{{_NAME}(?=\r?$)",
     CIB: rf"{_MARKED}|{_BRACES}|{_SHELL}|(?<==[\"']){_ANGLES}|&lt;[A-Z][\w -]{{0,80}}&gt;",
 }
@@ -78,14 +89,14 @@ class Hole(NamedTuple):
 
 
 def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[int, int]]:
-    """Returns the places of the placeholders outside comments, in order."""
+    """Returns the places of the placeholders and blanked values outside comments, in order."""
     places = [(tag.start, tag.end) for tag in all_tags if tag.kind == "value"]
     comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
     plain = cover_placeholders(text, places)
     plain = _QUOTES.sub(_blank_single_quoted, plain) if kind == PCS else plain
     places, starts = [], dict(places)
-    for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
+    for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}|{BLANKED}", plain):
         start, end = match.span()
         # Tags that touch each other are one run of UNKNOWN. Split it into the single tags again.
         if start in starts:
@@ -569,7 +580,7 @@ class StandIns:
         turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
         chosen = samples[(turn if len(samples) == 2 else self.reading) % len(samples)]
         # corosync has 8 links. Adding 201 gives the number of the reading three digits, as in 10.201.0.1.
-        link = rounds[-1] if rounds else (number + self.reading) % 8
+        link = rounds[-1] % 8 if rounds else (number + self.reading) % 8
         return chosen.format(n=number, reading=self.reading + 201, link=link)
 
     def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
