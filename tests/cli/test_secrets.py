@@ -1,6 +1,7 @@
 """No command shows a made-up password, in any of its forms and in any format."""
 
 import shutil
+import tarfile
 from pathlib import Path
 
 import pytest
@@ -161,3 +162,13 @@ def test_a_password_of_the_configuration_recurs(shown, name, configuration):
         "password-in-agent-output", "Executing: /usr/bin/ipmitool", f"no {KNOWN}, tool"
     )
     assert "no *********" in shown(f"diagnose {logs} {name}")
+
+
+def test_a_password_recurs_in_a_bundle(shown):
+    with tarfile.open(FIXTURES.parent / "bundles/healthy-crmsh4.tar.xz") as bundle:
+        for member in filter(tarfile.TarInfo.isfile, bundle):
+            path = Path("report", member.name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            is_cib = path.name == "cib.xml"
+            path.write_bytes(CIB.encode() if is_cib else bundle.extractfile(member).read())
+    assert "login failed with *********" in shown("diagnose report")

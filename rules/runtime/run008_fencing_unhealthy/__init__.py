@@ -18,7 +18,7 @@ from hadoctor.source import Span
 
 MAX_LINES = 3
 AGENT_MESSAGE = "fence-agent"
-"""The kind of log line, in `facts/logs/messages.txt`, that fence agents print. The fencer passes their
+"""The kind of log line, in `facts/logs/messages/`, that fence agents print. The fencer passes their
 output only to the log."""
 
 
