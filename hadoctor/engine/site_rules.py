@@ -26,8 +26,15 @@ from hadoctor.engine.registry import SECTIONS, SITE_PACKAGE, RuleSelection, Site
 from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Finding, Fix, Severity, Unchecked
+from hadoctor.model.pacemaker.services import (
+    CATALOGUE_NAME,
+    ServiceEntry,
+    read_catalogue,
+    set_site_services,
+)
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.source import Span
+from hadoctor.util.compat import decode_text
 from hadoctor.util.files import exposure
 from hadoctor.util.formats import RULE, TRUSTED
 
@@ -50,7 +57,7 @@ def load_site_rules(config: Config) -> list[SiteRule | Input]:
 
 def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     """Loads the rules in the folders. Returns an `Input` with the reason for each file that cannot be
-    used."""
+    used. The site's entries for the catalogue of services are loaded too."""
     for name in [name for name in sys.modules if name.startswith(f"{SITE_PACKAGE}.")]:
         del sys.modules[name]
     invalidate_caches()
@@ -58,10 +65,17 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     # The rules become attributes of the package, where `registry.rule_of` looks for them.
     by_code = vars(_register_package(SITE_PACKAGE))
     results: list[SiteRule | Input] = []
+    services: list[ServiceEntry] = []
     for number, folder in enumerate(dict.fromkeys(folders)):
         why = why_unsafe(folder) if os.path.isdir(folder) else "no such folder"
         paths = [] if why else _rule_files(Path(folder))
-        if not paths:
+        catalogue = Path(folder, CATALOGUE_NAME)
+        if not why and catalogue.is_file():
+            try:
+                services += read_catalogue(decode_text(catalogue.read_bytes()))
+            except (ValueError, OSError) as error:
+                results.append(Input(str(catalogue), "rule", f"services not loaded: {error}"))
+        elif not paths:
             results.append(
                 Input(folder, "rule", f"site rules not loaded: {why or 'no rule files'}")
             )
@@ -79,6 +93,7 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
                 is_expected = isinstance(error, _InvalidError | SyntaxError)
                 why = str(error) if is_expected else describe_exception(error)
                 results.append(Input(str(path), "rule", f"site rule not loaded: {why}"))
+    set_site_services(services)
     return results
 
 

@@ -1,11 +1,12 @@
-"""What resources use on their nodes: systemd units, files, mounts and storage."""
+"""The catalogue of services, and what resources use on their nodes: units, files, mounts and storage."""
 
 from __future__ import annotations
 
+import os
 import posixpath
 import re
-from collections.abc import Iterable, Iterator
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, NamedTuple
 
 from hadoctor.model.host_files import BootMount, is_same_device, is_same_directory
 from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
@@ -13,45 +14,201 @@ from hadoctor.model.pacemaker.constraints import ConstraintMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import make_name_resolver
 from hadoctor.model.pacemaker.resources import AgentSpec, Resource
+from hadoctor.phrase import did_you_mean, either
+from hadoctor.source import suggest
+from hadoctor.util.compat import parse_toml
+from hadoctor.util.package_data import read_text
 
-# The systemd units that run the same service as a resource. If both start, the service runs twice, because
-# OCF agents start the program themselves. The units have the names that the distributions use.
+# The catalogue of services: services.toml, and the entries of a site.
 
-UNITS_BY_AGENT = {
-    "apache": "apache2 httpd",
-    "asterisk": "asterisk",
-    "dhcpd": "isc-dhcp-server dhcpd",
-    "dovecot": "dovecot",
-    "galera": "mariadb mysql mysqld",
-    "haproxy": "haproxy",
-    "jboss": "jboss wildfly",
-    "kamailio": "kamailio",
-    "mariadb": "mariadb mysql mysqld",
-    "mysql": "mariadb mysql mysqld",
-    "named": "named bind9",
-    "nfsserver": "nfs-server nfs-kernel-server",
-    "nginx": "nginx",
-    "openldap": "slapd",
-    "pgsql": "postgresql",
-    "pgsqlms": "postgresql",
-    "postfix": "postfix",
-    "proftpd": "proftpd",
-    "rabbitmq-cluster": "rabbitmq-server",
-    "redis": "redis redis-server",
-    "slapd": "slapd",
-    "squid": "squid",
-    "tomcat": "tomcat tomcat9 tomcat10 tomcat8",
-    "vsftpd": "vsftpd",
-}
-"""The space-separated unit names by the type of an agent of the providers in `SERVICE_PROVIDERS`."""
 UNIT_CLASSES = ("systemd", "service", "lsb")
 """The classes of resources that are units themselves."""
 SERVICE_PROVIDERS = ("heartbeat", "percona")
+"""The providers that an agent in the catalogue has if it names none."""
+CATALOGUE_NAME = "services.toml"
+REPLICATIONS = ("", "drbd", "hana", "mysql", "paf", "pgsql", "redis")
+_UNIT_SUFFIXES = (".service", ".socket", ".timer", ".path", ".mount", ".target")
+_PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
+
+
+class ServiceEntry(NamedTuple):
+    """What is known about a service. docs/site-rules.md describes the fields.
+
+    In the catalogue, values can have placeholders for parameters; `service_of` replaces them. `binary`,
+    `config`, `data`, `user`, `socket` and `tester` list alternatives: the first one that exists counts."""
+
+    name: str
+    agents: tuple[str, ...] = ()
+    units: tuple[str, ...] = ()
+    processes: tuple[str, ...] = ()
+    binary: tuple[str, ...] = ()
+    config: tuple[str, ...] = ()
+    includes: tuple[str, ...] = ()
+    compared: tuple[str, ...] = ()
+    data: tuple[str, ...] = ()
+    logs: tuple[str, ...] = ()
+    user: tuple[str, ...] = ()
+    socket: tuple[str, ...] = ()
+    ports: tuple[str, ...] = ()
+    tester: tuple[str, ...] = ()
+    test: tuple[str, ...] = ()
+    test_as_user: bool = False
+    replication: str = ""
+    attributes: tuple[str, ...] = ()
+    from_cib: frozenset[str] = frozenset()
+    """The values that were made from parameters. Whoever can write the CIB has chosen them, so root must
+    not run or show such a file without checking it."""
+
+    def test_command(self, tester: str, config: str = "", data: str = "") -> tuple[str, ...]:
+        """Returns the command that tests the configuration, with the alternatives that exist on a node."""
+        values = {"tester": tester, "config": config, "data": data}
+        return tuple(
+            _PLACEHOLDER.sub(lambda match: values.get(match[1], match[0]), word)
+            for word in self.test
+        )
+
+
+def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
+    """Reads a catalogue of services. Raises ValueError with the reason."""
+    entries = []
+    blank = ServiceEntry("")._asdict()
+    for name, table in parse_toml(text).items():
+        if not isinstance(table, dict):
+            raise ValueError(f"{name!r} must be a table, such as [{name}]")
+        for key, value in table.items():
+            if key not in blank or key == "from_cib":
+                raise ValueError(
+                    f"[{name}]: unknown key {key!r}{did_you_mean(suggest(key, blank))}"
+                )
+            if not isinstance(blank[key], tuple):
+                if type(value) is not type(blank[key]):
+                    kind = "true or false" if key == "test_as_user" else "a string"
+                    raise ValueError(f"[{name}]: {key} must be {kind}")
+            elif not isinstance(value, list) or not all(isinstance(word, str) for word in value):
+                raise ValueError(f"[{name}]: {key} must be a list of strings")
+        fields: dict[str, Any] = {"name": name}
+        fields |= {key: tuple(v) if isinstance(v, list) else v for key, v in table.items()}
+        entry = ServiceEntry(**fields)
+        if not entry.agents and not entry.units:
+            raise ValueError(f"[{name}] needs agents or units")
+        if entry.replication not in REPLICATIONS:
+            raise ValueError(f"[{name}]: replication must be {either(REPLICATIONS[1:])}")
+        entries.append(entry)
+    return tuple(entries)
+
+
+_BUILT_IN = read_catalogue(read_text(os.path.join(os.path.dirname(__file__), CATALOGUE_NAME)))
+_site_entries: list[ServiceEntry] = []
+
+
+def set_site_services(entries: Iterable[ServiceEntry]) -> None:
+    """Replaces the entries of the site. They name programs for root to run, so they must come from a place
+    that is trusted with code."""
+    _site_entries[:] = entries
+
+
+def catalogue() -> tuple[ServiceEntry, ...]:
+    """Returns all entries. Those of the site come first, and so take precedence."""
+    return (*_site_entries, *_BUILT_IN)
+
+
+def catalogue_entry(agent: str) -> ServiceEntry | None:
+    """Returns the entry for an agent such as `ocf:heartbeat:nginx` or `systemd:nginx`, with its
+    placeholders."""
+    class_, _, name = agent.replace("::", ":").partition(":")
+    if class_ in UNIT_CLASSES:
+        # `booth@a.service` becomes `booth`.
+        stem = unit_name(name).rpartition(".")[0].partition("@")[0]
+        return next((entry for entry in catalogue() if stem in entry.units), None)
+    provider, _, type_ = name.partition(":")
+    names = {name, type_} if provider in SERVICE_PROVIDERS else {name}
+    matching = (entry for entry in catalogue() if not names.isdisjoint(entry.agents))
+    return next(matching, None) if class_ == "ocf" else None
+
+
+def unit_name(type_: str) -> str:
+    """Returns the unit that a resource of this type stands for: `nginx.service` for `nginx`."""
+    return type_ if type_.endswith(_UNIT_SUFFIXES) else f"{type_}.service"
+
+
+_GENERAL = ServiceEntry(
+    "",
+    binary=("{binary}", "{binfile}"),
+    config=("{config}", "{configfile}", "{conffile}", "{config_file}"),
+    logs=("{log}", "{logfile}", "{log_file}", "{errlogfile}"),
+    user=("{user}",),
+)
+"""What most agents call their parameters."""
+
+
+def service_of(resource: Resource) -> ServiceEntry:
+    """Returns what is known about the service of a primitive, with its parameters filled in. A service that
+    is not in the catalogue gets what the usual names of parameters tell."""
+    agent = resource.agent
+    if agent is None:
+        return ServiceEntry(resource.id)
+
+    def parameter(name: str) -> str:
+        # Pacemaker passes no parameters to units and init scripts.
+        setting = resource.param(name) if agent.class_ == "ocf" else None
+        return "" if setting is None or setting.secret else setting.value or ""
+
+    entry = _entry_of(resource) or _GENERAL._replace(name=agent.type)
+    return fill_in(entry, resource.id, parameter)
+
+
+def _entry_of(resource: Resource) -> ServiceEntry | None:
+    agent = resource.agent
+    return catalogue_entry(agent.name) or catalogue_entry(agent.original) if agent else None
+
+
+def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str]) -> ServiceEntry:
+    """Replaces the placeholders of an entry. A value is dropped if one of its parameters is not set."""
+    from_cib: set[str] = set()
+    known = {"id": resource}
+
+    def replacement(match: re.Match[str]) -> str:
+        value, modifier = known.get(match[1]) or parameter(match[1]), match[2]
+        if modifier in ("lower", "upper"):
+            return value.lower() if modifier == "lower" else value.upper()
+        option = modifier and re.search(rf"(?<!\w){modifier}=[\"']?([^\s\"']+)", value)
+        return option[1] if option else "" if modifier else value
+
+    def expand(templates: tuple[str, ...], *, alternatives: bool = True) -> tuple[str, ...]:
+        values = []
+        for template in templates:
+            matches = list(_PLACEHOLDER.finditer(template))
+            if not all(map(replacement, matches)):
+                continue
+            value = _PLACEHOLDER.sub(replacement, template)
+            value = posixpath.normpath(value) if value.startswith("/") else value
+            if any(match[1] not in known or known[match[1]] in from_cib for match in matches):
+                from_cib.add(value)
+            # What the resource names is used even if it does not exist.
+            if matches and alternatives:
+                return (value,)
+            values.append(value)
+        return tuple(dict.fromkeys(values))
+
+    data = expand(entry.data)
+    known["data"] = data[0] if data else ""
+    binary = expand(entry.binary)
+    return entry._replace(
+        binary=binary,
+        config=expand(entry.config),
+        data=data,
+        logs=tuple(path for path in expand(entry.logs, alternatives=False) if path != "/dev/null"),
+        user=expand(entry.user),
+        socket=expand(entry.socket),
+        ports=tuple(port for port in expand(entry.ports) if re.fullmatch(r"[0-9]{1,5}", port)),
+        tester=expand(entry.tester) or binary if entry.test else (),
+        attributes=expand(entry.attributes, alternatives=False),
+    )._replace(from_cib=frozenset(from_cib))
 
 
 def competing_units(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
     """Yields each active resource that Pacemaker starts without systemd, with each unit that runs the same
-    service."""
+    service. If both start, the service runs twice."""
     for resource in resources:
         if (
             not resource.passive
@@ -68,52 +225,37 @@ def service_units(resource: Resource) -> tuple[str, ...]:
     if agent is None:
         return ()
     if agent.class_ in UNIT_CLASSES:
-        suffixes = (".service", ".socket", ".timer", ".path", ".mount", ".target")
-        return (agent.type if agent.type.endswith(suffixes) else f"{agent.type}.service",)
-    if agent.class_ == "ocf" and agent.provider in SERVICE_PROVIDERS:
-        return tuple(f"{name}.service" for name in UNITS_BY_AGENT.get(agent.type, "").split())
-    return ()
-
-
-# The configuration files of a service on the nodes. They must be equal on all nodes that can run it.
-
-CONFIG_FILES = {
-    "apache": "/etc/apache2/apache2.conf /etc/apache2/ports.conf /etc/httpd/conf/httpd.conf",
-    "booth-site": "/etc/booth/",
-    "controld": "/etc/dlm/dlm.conf",
-    "dnsmasq": "/etc/dnsmasq.conf",
-    "drbd": "/etc/drbd.conf /etc/drbd.d/",
-    "exportfs": "/etc/nfs.conf",
-    "haproxy": "/etc/haproxy/haproxy.cfg",
-    "nfs-server": "/etc/exports /etc/exports.d/ /etc/nfs.conf",
-    "nfsserver": "/etc/exports /etc/exports.d/ /etc/nfs.conf",
-    "nginx": "/etc/nginx/nginx.conf",
-    "squid": "/etc/squid/squid.conf",
-    "vsftpd": "/etc/vsftpd.conf /etc/vsftpd/vsftpd.conf",
-}
-"""The files by the type of the agent or the name of the unit. A folder ends with a slash. Files that
-differ on purpose are not included: the server-id of a database, the system_id of LVM."""
-# Other names of the services in `CONFIG_FILES`.
-SERVICE_ALIASES = {
-    "apache2": "apache",
-    "booth": "booth-site",
-    "drbd-promote": "drbd",
-    "httpd": "apache",
-    "nfs-kernel-server": "nfs-server",
-}
+        return (unit_name(agent.type),)
+    entry = catalogue_entry(agent.name)
+    return tuple(map(unit_name, entry.units)) if entry else ()
 
 
 def service_files(resource: Resource) -> Iterator[str]:
-    """Yields the configuration files of a resource. A path that ends with a slash stands for all files in
-    that folder."""
-    agent = resource.agent
-    if agent is None:
-        return
-    names = [agent.type] if agent.class_ == "ocf" else []
-    # Drop the suffix and the instance of a unit: `booth@a.service` becomes `booth`.
-    names += [unit.rpartition(".")[0].partition("@")[0] for unit in service_units(resource)]
-    for name in dict.fromkeys(SERVICE_ALIASES.get(name, name) for name in names):
-        yield from CONFIG_FILES.get(name, "").split()
+    """Yields the configuration files of a resource that must be equal on all nodes that can run it. A path
+    that ends with a slash stands for all files in that folder."""
+    entry = _entry_of(resource)
+    yield from entry.compared if entry else ()
+
+
+def compared_files() -> list[str]:
+    """Returns what `service_files` can yield for any resource."""
+    return sorted({path for entry in catalogue() for path in entry.compared})
+
+
+# Views of the built-in entries, by the type of an agent or the name of a unit. Values are separated by
+# spaces.
+UNITS_BY_AGENT = {
+    agent: " ".join(entry.units) for entry in _BUILT_IN for agent in entry.agents if entry.units
+}
+CONFIG_FILES = {
+    name.rpartition(":")[2]: " ".join(entry.compared)
+    for entry in _BUILT_IN
+    for name in (*entry.agents, *entry.units)
+    if entry.compared
+}
+SERVICE_ALIASES = {
+    unit: entry.agents[0] for entry in _BUILT_IN for unit in entry.units if entry.agents
+}
 
 
 # The paths that a resource needs on the node where it runs.
