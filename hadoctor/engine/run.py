@@ -366,8 +366,8 @@ class _ReasonFinder:
         if not questions:
             return subject
         from hadoctor.scheduler.preview import Situation, has_status
-        from hadoctor.scheduler.reasons import find_reasons
         from hadoctor.scheduler.simulate import Scheduler
+        from hadoctor.scheduler.why.search import find_reasons
 
         if not has_status(file):
             return subject

@@ -1,4 +1,4 @@
-"""Why resources are stopped or not promoted, according to Pacemaker's scheduler (`scheduler.reasons`).
+"""Why resources are stopped or not promoted, according to Pacemaker's scheduler (`scheduler.why`).
 
 Without an answer from the scheduler, only the few reasons are given that need no scores and no rules."""
 

@@ -21,7 +21,7 @@ from hadoctor.model.links import (
 from hadoctor.model.options.totem import CIPHERS, KNET_CIPHERS
 from hadoctor.model.outline import outline
 from hadoctor.model.schema import Schema, schema_for
-from hadoctor.model.votes import Votes, read_votes
+from hadoctor.model.votes import Votes, read_votes, tie_breaker_ids
 from hadoctor.source import Source, Span
 from hadoctor.syntax.tree import Document, Junk, Section
 from hadoctor.target import Target
@@ -427,3 +427,69 @@ _OFF_WORDS = ("off", "no", "0")
 def is_qdevice_switch_off(text: str) -> bool:
     """Returns whether a switch of corosync-qdevice is off."""
     return text.lower() in _OFF_WORDS
+
+
+# Counts the votes of a partition as votequorum does (corosync's exec/votequorum.c).
+
+UNKNOWN_ID = 0
+"""Replaces the id of the tie breaker if the nodelist has no node ids."""
+
+
+class VoteCount(NamedTuple):
+    """The votes that a partition has and needs."""
+
+    votes: int
+    """The votes of the partition, including those of the quorum device."""
+    expected: int
+    """The expected votes of the whole cluster."""
+    needed: int
+    """The votes for quorum without the help of a tie breaker."""
+    tie_breaker: int | None
+    """The id of the node that gives the partition quorum by being in it; None if there is no tie."""
+
+
+def count_votes(
+    conf: Corosync,
+    node_votes: int = 0,
+    *,
+    device: bool = False,
+    members: int = 0,
+    started: Corosync | None = None,
+) -> VoteCount:
+    """Returns the vote count of a partition whose nodes have `node_votes` together.
+
+    `device` says whether the quorum device votes for the partition. `members` is the number of its
+    nodes; more than two disable two_node. `started` is the file that the daemons were started with
+    before they reloaded `conf`. A reload does not change the tie breaker or lower tracked votes.
+    """
+    votes, initial = conf.votes, (started or conf).votes
+    expected, device_votes = votes.expected, 0
+    if votes.device and votes.device_votes is None:
+        # Without configured votes, the device gets one vote less than all nodes together.
+        device_votes = votes.node_votes - 1
+    elif votes.device and votes.device_votes:
+        device_votes = votes.device_votes
+        # A configured `expected_votes` includes the votes of the device already.
+        expected += 0 if votes.expected_votes else device_votes
+    if started:
+        expected = max(
+            votes.expected_votes or expected, initial.expected if initial.tracking else 0
+        )
+    present = node_votes + (device_votes if device else 0)
+    two_node = votes.two_node and not initial.auto_tie_breaker and members <= 2
+    needed = 1 if two_node else max(expected, present) // 2 + 1
+    tied = initial.tie_breaking and present == expected // 2
+    tie_breaker = _tie_breaker_id(conf, started or conf) if tied else None
+    return VoteCount(present, expected, needed, tie_breaker)
+
+
+def _tie_breaker_id(conf: Corosync, started: Corosync) -> int:
+    """Returns the id that auto_tie_breaker_node selects: in a list, the first that a node has."""
+    choice = started.text("quorum.auto_tie_breaker_node") or "lowest"
+    ids = [node.nodeid for node in conf.nodes if node.nodeid is not None]
+    if not ids:
+        return UNKNOWN_ID
+    if listed := tie_breaker_ids(choice):
+        known = {*ids, *(node.nodeid for node in started.nodes)}
+        return next((id_ for id_ in listed if id_ in known), listed[0])
+    return max(ids) if choice == "highest" else min(ids)

@@ -41,9 +41,9 @@ from hadoctor.scheduler.moves import (
     state_after_loss,
 )
 from hadoctor.scheduler.preview import BusyError, Situation, preview, require_idle
-from hadoctor.scheduler.reasons import find_reasons
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.status import with_standby
+from hadoctor.scheduler.why.search import find_reasons
 from hadoctor.target import Targets
 
 PREVIEW_TIMEOUT = 60.0

@@ -20,7 +20,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.running import QuorumState, running_configuration
 from hadoctor.model.address import parse
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, count_votes
 from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.reload import NODE_PATH, Needs, find_changes, intact_links
 from hadoctor.phrase import listed
@@ -62,7 +62,6 @@ from hadoctor.repair.step import Argv, Disruption
 from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import active_nodes
 from hadoctor.scheduler.preview import settle
-from hadoctor.scheduler.quorum import count_votes
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 
 TWO_NODE = "2Node"

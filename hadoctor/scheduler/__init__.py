@@ -4,7 +4,6 @@
   transition graph.
 * `start` builds a status for a configuration that has none; `status` edits an existing one.
 * `preview` repeats the simulation until the cluster has settled, and `moves` compares two states.
-* `quorum` counts votes, which the scheduler does not do.
 * `verdict/` simulates the loss of each node, and `plan/` the effects of a change.
-* `why/` explains the state of a resource or node; `reasons` does that for many resources at once.
+* `why/` explains the state of a resource or node, or of many resources at once.
 """

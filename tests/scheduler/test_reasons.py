@@ -9,9 +9,10 @@ import pytest
 from hadoctor.diagnosis import pasted, pasted_nodes
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
-from hadoctor.scheduler import reasons, simulate
+from hadoctor.scheduler import simulate
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.why import search
 from tests.collect.remote.standin import hadoctor
 from tests.repair.drill.test_preview import cluster
 from tests.report.html.pages import html, parsed, words
@@ -193,7 +194,7 @@ print("hadoctor.scheduler" in sys.modules)"""
 
 
 def test_it_says_what_it_left_out(monkeypatch):
-    monkeypatch.setattr(reasons, "RUN_LIMIT_RANGE", range(8, 9))
+    monkeypatch.setattr(search, "RUN_LIMIT_RANGE", range(8, 9))
     more = "".join(f"primitive p{n} Dummy; " for n in range(9))
     found = diagnosed(settled(written(more + "location l /./ rule -inf: defined site")))
     assert len(found) == 10

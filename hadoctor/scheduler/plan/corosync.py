@@ -16,7 +16,7 @@ from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import QuorumState, RunningMap, running_configuration
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, count_votes
 from hadoctor.model.links import NodelistNode
 from hadoctor.model.pcs.arguments import CorosyncConf, NotUnderstoodError
 from hadoctor.model.pcs.catalogue import MisspeltError, find_handler
@@ -32,7 +32,6 @@ from hadoctor.model.reload import (
     match_nodes,
 )
 from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome
-from hadoctor.scheduler.quorum import count_votes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import DerivedSource, added_piece, copied_piece, origin

@@ -26,7 +26,7 @@ from hadoctor.model.cib.load import (
     newest_schema,
 )
 from hadoctor.model.cib.text import render
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import UNKNOWN_ID, Corosync, count_votes
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.fencing import FencingPredictor
@@ -44,7 +44,6 @@ from hadoctor.scheduler.moves import (
     state_after_loss,
 )
 from hadoctor.scheduler.preview import Situation, settle
-from hadoctor.scheduler.quorum import UNKNOWN_ID, count_votes
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import InitialCib, build_initial_cib, without_monitors
 from hadoctor.scheduler.transition import Transition
@@ -190,7 +189,7 @@ class _LossSimulator:
         self, down_resources: StoppedResources, after: Transition, lost: str = "", cause: str = ""
     ) -> tuple[DownResource, ...]:
         def search(questions: Sequence[Question]) -> Reasons:
-            from hadoctor.scheduler.reasons import find_reasons
+            from hadoctor.scheduler.why.search import find_reasons
 
             # The search for reasons gets only a quarter of the remaining time, as simulating the other
             # losses matters more.

@@ -4,8 +4,7 @@ Each reader extracts the configurations from its kind of file, as plain texts wh
 that file (`syntax/derived.py`). Nothing is ever executed.
 
 * `script`, `document` and `playbook` are the readers.
-* `flow` works out which commands a shell text would run.
-* `commands` lists all commands of a file, for `hadoctor plan`."""
+* `flow` works out which commands a shell text would run."""
 
 from __future__ import annotations
 

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.embedded.commands import Commands, commands
 from hadoctor.collect.inputs.language import CIB, CRM
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
@@ -34,7 +33,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
     put_object,
     refusal_note,
 )
-from hadoctor.scheduler.plan.pacemaker.script import ScriptInterpreter
+from hadoctor.scheduler.plan.pacemaker.script import Commands, ScriptInterpreter, commands
 from hadoctor.scheduler.plan.pacemaker.status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.plan.pacemaker.trial import (
     SimulatedCluster,

@@ -8,10 +8,11 @@ from contextlib import contextmanager, suppress
 from getopt import GetoptError, gnu_getopt
 from itertools import takewhile
 from posixpath import normpath
+from typing import NamedTuple
 
-from hadoctor.collect.inputs.embedded import container
-from hadoctor.collect.inputs.embedded.commands import Commands
-from hadoctor.collect.inputs.embedded.flow import Call, OtherLine
+from hadoctor.collect.inputs.embedded import container, document, is_script, playbook, script
+from hadoctor.collect.inputs.embedded.flow import SHELL, Call, OtherLine
+from hadoctor.collect.inputs.embedded.script import join_steps
 from hadoctor.model.crm.objects import KINDS
 from hadoctor.model.crm.session import CRM_PROMPT
 from hadoctor.model.pcs.arguments import implied_setting
@@ -446,3 +447,62 @@ def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) 
     else:
         return False
     return True
+
+
+# Lists all commands of a script, a document or a playbook in order. `hadoctor check`, in contrast, reads
+# only the commands that build a configuration.
+
+_CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
+_OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
+"""A prompt of the crm shell, or a call of crm_resource or crm_attribute. These are searched for in a text
+that `container` does not recognise."""
+
+
+class Commands(NamedTuple):
+    """The commands of a file, in the order in which they run."""
+
+    source: Source
+    """The text that the pieces of the steps refer to."""
+    steps: tuple[Call | OtherLine, ...]
+    unread: tuple[Span, ...] = ()
+    """The places of the tasks of a playbook that do something without a command, and of a text that is too
+    long to follow."""
+
+
+def commands(source: Source, *, any_script: bool = False) -> Commands | None:
+    """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
+    the commands of a shell script are returned in any case."""
+    is_wanted_script = any_script and is_script(source)
+    kind, blocks = container(source), None
+    unread: list[Span] = []
+    if kind == "document":
+        source, blocks = join_steps(*document.commands(source))
+    elif kind == "playbook":
+        steps, unread = playbook.commands(source)
+        source, blocks = join_steps(source, steps)
+    # `blocks` is empty for a document or playbook without commands, and None for any other text.
+    if blocks == [] or not (
+        kind or is_wanted_script or re.search(_OTHER_CLUSTER_COMMAND, source.data)
+    ):
+        return None
+    flow = script.follow_script(source, blocks or ())
+    all_steps = flow.finish()
+    if flow.budget <= 0:
+        unread.append(source.file.span(0, 0))
+
+    def is_followed(call: Call) -> bool:
+        """Returns whether a call is of a shell or a function whose commands are already in the list."""
+        name, arguments, _ = call.program
+        if name == SHELL:
+            return bool(arguments or call.input)
+        return name in flow.functions and name not in ("crm", "pcs")
+
+    kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
+    names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
+    # A damaged command does not have the effect that it was read with. `plan` reports it as rejected.
+    faults = () if blocks else script.faults(source, flow, all_steps)
+    lines = {id(fault.calls): fault.calls for fault in faults}
+    damaged = {id(call) for calls in lines.values() for call in calls}
+    kept = [step for step in kept if id(step) not in damaged]
+    wanted = is_wanted_script or names & _CLUSTER_PROGRAMS
+    return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None
