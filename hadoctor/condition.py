@@ -1,6 +1,7 @@
 """The states of a cluster that findings and log events cause or show. Combine several with `|`.
 
-`diagnosis/graph.py` defines which condition leads to which, and how far its effects reach."""
+`diagnosis/graph.py` defines which condition leads to which, and how far its effects reach. The defects at the
+end are not in that graph: a rule `finds` one, and other rules name it in `explains`, `covers` or `clues`."""
 
 from enum import Flag, auto
 
@@ -71,3 +72,73 @@ class Condition(Flag):
     MEMBER_LOST = NO_RING | NODE_ABSENT | QDEVICE_LOST | NO_DC | NOT_JOINED | NODE_UNCLEAN
     FENCING_BROKEN = NO_FENCE_DEVICE | FENCE_DEVICE_FAILED | FENCING_PENDING | FENCING_FAILED
     RESOURCE_DOWN = RESOURCE_FAULTY | RESOURCE_STOPPED
+
+    # Defects of the host
+    ACCESS_DENIED = auto()
+    NOT_STARTED_AT_BOOT = auto()
+    MIXED_RELEASES = auto()
+    TIME_SERVICE_OFF = auto()
+    CLOCK_UNSYNCHRONISED = auto()
+    CLOCK_WRONG = auto()
+    NAMES_CONFLICT = auto()
+
+    # Defects of the network
+    LINK_ADDRESS_MISSING = auto()
+    LINK_ADDRESS_DEAD = auto()
+    """Corosync runs with an address that reaches no other node."""
+    PEER_ADDRESS_HERE = auto()
+    ADDRESS_USED_TWICE = auto()
+    NO_ROUTE = auto()
+    GATEWAY_SILENT = auto()
+    PORT_BLOCKED = auto()
+    LINK_LOST = auto()
+    PATH_BROKEN = auto()
+    PATH_IMPAIRED = auto()
+    """A path is slow, or loses some packets."""
+    PATH_MTU_SMALL = auto()
+    MESSAGE_STUCK = auto()
+    FOREIGN_PACKETS = auto()
+
+    # Defects of corosync and its configuration
+    COROSYNC_STOPPED = auto()
+    QDEVICE_DOWN = auto()
+    CONF_MISSING = auto()
+    CONF_DIFFERS = auto()
+    CONF_FAULTY = auto()
+    """Any defect in the text of corosync.conf."""
+    SECTION_INCOMPLETE = auto()
+    OPTION_MISSING = auto()
+    NO_CONFIG_VERSION = auto()
+    TRANSPORT_IMPLICIT = auto()
+    TRANSPORT_DEPRECATED = auto()
+    BAD_BINDNETADDR = auto()
+    BAD_MULTICAST = auto()
+    TOKEN_UNSUITABLE = auto()
+    SINGLE_LINK = auto()
+    BAD_AUTHKEY = auto()
+    UNAUTHENTICATED = auto()
+    CRYPTO_DEPRECATED = auto()
+
+    # Defects of nodes and fencing
+    NODE_LOST = auto()
+    NODE_UNKNOWN = auto()
+    """The CIB has a node that corosync does not have under that name and id."""
+    NODE_NOT_IN_CIB = auto()
+    NODE_UNFENCEABLE = auto()
+    FENCING_OFF = auto()
+    FENCE_RACE = auto()
+    QUORUM_IGNORED = auto()
+    SPLIT_BRAIN_POSSIBLE = auto()
+
+    # Defects of resources
+    SWITCHED_OFF = auto()
+    WAITS_FOR_RESOURCE = auto()
+    RUNS_TWICE = auto()
+    VIP_USED_TWICE = auto()
+    SUBNET_MISSING = auto()
+    NOT_PROMOTABLE = auto()
+    COLOCATION_OUTWEIGHED = auto()
+    THRESHOLD_UNREACHABLE = auto()
+    CLASS_DEPRECATED = auto()
+    PING_UNRELIABLE = auto()
+    DRBD_FAULTY = auto()

@@ -21,6 +21,9 @@ from hadoctor.finding import Reach as Reach
 Findings = Iterator[Finding | Unchecked]
 Check = Callable[..., Findings]
 Sampler = Callable[[Any], Any]
+Selector = Condition | tuple[str, ...]
+"""Selects findings: by the conditions that their rules show or find, or by codes, groups and prefixes.
+Built-in rules select other rules only by conditions."""
 
 LAYERS = (
     "host",
@@ -55,6 +58,8 @@ FAMILIES = {
     "RUN": "pacemaker",
 }
 """The default layer of a rule, by the letters of its code."""
+_CONF_FAMILIES = ("COR", "TOT", "QUO")
+"""The families whose rules all find a defect in corosync.conf."""
 RELEASED = {
     "0.1": """
     CLU001 CLU002 CLU003 CLU004 CLU005 CLU007 CLU008 CLU009 CLU010 CLU011 CLU012 CLU013 CLU014 CON001 CON002
@@ -129,17 +134,17 @@ class Rule(NamedTuple):
     """The parameters that may be Unknown."""
     module: str
     """The name of the module that defines the rule."""
-    explains: tuple[str, ...] = ()
-    """The codes of findings that a finding of this rule explains, if both are about the same things
-    (`thing.related`). Meant for site rules, and for cases that no Condition describes."""
+    explains: Selector = ()
+    """The findings that a finding of this rule explains, if both are about the same things (`thing.related`)
+    and they are not more severe. Unlike `causes`, it does not change how the finding itself is ranked."""
     layer: str = ""
     """One of LAYERS."""
     when: When = When.SETUP
-    covers: tuple[str, ...] = ()
-    """The codes of findings that add nothing next to a finding of this rule. The report for people lists them
-    under it ("also: FEN001 line 1") instead of showing them separately; formats for machines keep them. Codes
-    of groups and prefixes work, too. Both findings must be in the same file, and if both have `about`, they
-    must share one of its things. A covered finding that is more severe, or blocks, is still shown."""
+    covers: Selector = ()
+    """The findings that add nothing next to a finding of this rule. The report for people lists them under it
+    ("also: FEN001 line 1") instead of showing them separately; formats for machines keep them. Both findings
+    must be in the same file, and if both have `about`, they must share one of its things. A covered finding
+    that is more severe, or blocks, is still shown."""
     samples: tuple[tuple[str, Sampler], ...] = ()
     """The parameters for which the rule first runs on a sample, each with the function that takes the
     sample."""
@@ -160,11 +165,13 @@ class Rule(NamedTuple):
     may_cause: Condition = Condition.NONE
     """The states that an often harmless defect can cause. Such a finding explains no finding that is more
     severe than itself."""
-    clues: tuple[str, ...] = ()
-    """For a comparison of nodes: the codes of findings on one node that show which side is wrong."""
+    clues: Selector = ()
+    """For a comparison of nodes: the findings on one node that show which side is wrong."""
     reach: Reach = Reach.FILE
     """How much of a file the findings depend on. This decides how reliable they are in a template, an
     excerpt or a text that may be incomplete."""
+    finds: Condition = Condition.NONE
+    """The defect that the rule reports, for the `explains`, `covers` and `clues` of other rules."""
 
     @property
     def page(self) -> str:
@@ -199,18 +206,19 @@ def rule(
     *,
     severity: Severity,
     since: str = "",
-    explains: tuple[str, ...] = (),
+    explains: Selector = (),
     layer: str = "",
     when: When = When.SETUP,
-    covers: tuple[str, ...] = (),
+    covers: Selector = (),
     advice: str = "",
     deliberate: bool = False,
     noted: bool = False,
     shows: Condition = Condition.NONE,
     causes: Condition = Condition.NONE,
     may_cause: Condition = Condition.NONE,
-    clues: tuple[str, ...] = (),
+    clues: Selector = (),
     reach: Reach = Reach.FILE,
+    finds: Condition = Condition.NONE,
 ) -> Callable[[Check], Rule]:
     """Returns a decorator that turns a check function into a rule. The function's annotations must be
     types, not strings. The arguments are documented as fields of Rule."""
@@ -240,6 +248,7 @@ def rule(
             may_cause,
             clues,
             reach,
+            finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
         )
 
     return make

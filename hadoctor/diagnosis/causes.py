@@ -25,7 +25,7 @@ from hadoctor.diagnosis.graph import (
 )
 from hadoctor.engine import Cause
 from hadoctor.engine.judge import best_informed
-from hadoctor.engine.registry import rule_of
+from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import Trail
 from hadoctor.finding import Reported
@@ -327,7 +327,7 @@ def _can_explain(cause: LocatedFinding, symptom: LocatedFinding, shown: Conditio
         effects = cause.role.effects
     if cause_report.severity < symptom_report.severity:
         return bool(effects & shown & cause.role.certain)
-    return bool(effects & shown) or symptom_report.within(cause.role.explains)
+    return bool(effects & shown) or is_selected(symptom_report, cause.role.explains)
 
 
 # A symptom that nothing explains gives the user nothing to act on, however severe it is. So defects that

@@ -11,13 +11,13 @@ from typing import NamedTuple
 from hadoctor.collect.snapshots import Roster
 from hadoctor.condition import Condition
 from hadoctor.engine import Cause
-from hadoctor.engine.registry import rule_files, rule_of
+from hadoctor.engine.registry import is_selected, rule_files, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import OnPath
 from hadoctor.facts.peers import Paths
 from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Note, Reported, Severity
-from hadoctor.rule import FAMILIES, LAYERS, When
+from hadoctor.rule import FAMILIES, LAYERS, Selector, When
 from hadoctor.thing import Thing, ThingKind
 
 # The graph has only direct steps. For example, a blocked port explains a stopped resource only by way of a
@@ -212,8 +212,8 @@ class CausalRole(NamedTuple):
     """`causes`, plus the conditions that follow according to the graph."""
     certain: Condition = Condition.NONE
     """The effects that are certain. Only these can explain a finding that is more severe than this one."""
-    explains: tuple[str, ...] = ()
-    """The codes of the rules whose findings this finding explains, regardless of the graph."""
+    explains: Selector = ()
+    """The findings that this finding explains, regardless of the graph."""
 
     @property
     def compares(self) -> bool:
@@ -348,11 +348,11 @@ def _narrow_blame(
     This matters with two nodes, where there is no majority. `not_on_all` has the findings that only some
     nodes report, with their positions."""
     reported, rule = comparison.reported, rule_of(comparison.reported.code)
-    codes = rule.clues if rule else ()
+    selector = rule.clues if rule else ()
     clues = {
         n: clue
         for n, clue in not_on_all
-        if clue.reported.within(codes) and clue.on <= comparison.on
+        if is_selected(clue.reported, selector) and clue.on <= comparison.on
     }
     # A file that changed under a running daemon is the best clue. The edit may already have fixed what the
     # other nodes still report.
@@ -427,7 +427,7 @@ def _is_covered_by(measurement: _PathFinding, comparison: _PathFinding) -> bool:
     """Returns whether `comparison` already reports the fault that `measurement` has found."""
     rule = rule_of(comparison.reported.code)
     return (
-        measurement.reported.within(rule.explains if rule else ())
+        is_selected(measurement.reported, rule.explains if rule else ())
         and _links_and_addresses(measurement) == _links_and_addresses(comparison)
         and not comparison.named.isdisjoint(measurement.on | measurement.named)
     )

@@ -23,7 +23,7 @@ from hadoctor.diagnosis.pasted_nodes import (
     pasted_members,
 )
 from hadoctor.engine import Cause
-from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.registry import RuleSelection, is_selected
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.logs.events import may_hide_events, quotable
 from hadoctor.facts.node.applications import Drbd
@@ -213,8 +213,6 @@ COMMANDS_BY_SYMPTOM = (
 )
 """For each symptom, the commands whose output would show its cause; the most useful first."""
 MAX_COMMANDS = 2
-RULES_WITH_OWN_COMMAND = ("RUN051", "RUN052", "RUN053", "RUN292")
-"""The rules about DRBD and Proxmox HA, whose findings suggest their own next command."""
 
 
 def commands_to_request(
@@ -231,7 +229,8 @@ def commands_to_request(
     if root_role.causes and not symptoms & Condition.FENCE_DEVICE_FAILED:
         return ()
     data = finding.finding.data
-    if finding.code in RULES_WITH_OWN_COMMAND or (
+    # Findings about DRBD suggest their own next command.
+    if is_selected(finding, Condition.DRBD_FAULTY) or (
         isinstance(data, KeptFromRunning) and data.explained
     ):
         return ()

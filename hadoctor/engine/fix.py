@@ -16,7 +16,7 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
 from hadoctor.engine import Report
 from hadoctor.engine.judge import MAX_FINDINGS
-from hadoctor.engine.registry import RuleSelection, rule_of
+from hadoctor.engine.registry import RuleSelection, is_selected, rule_of
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import (
@@ -278,7 +278,7 @@ def _covering_finding(reported: Reported, waiting: list[Reported]) -> Reported:
     is asked to correct a misspelt option before being asked to add the option that seems to be missing."""
     for other in waiting:
         rule = rule_of(other.code)
-        if rule is not None and other.code != reported.code and reported.within(rule.covers):
+        if rule is not None and other.code != reported.code and is_selected(reported, rule.covers):
             return other
     return reported
 

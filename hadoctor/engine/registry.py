@@ -19,8 +19,10 @@ from importlib.util import module_from_spec
 from types import ModuleType
 from typing import NamedTuple
 
+from hadoctor.condition import Condition
 from hadoctor.facts.subject import COROSYNC, SCOPES, Input
-from hadoctor.rule import Rule, group_code
+from hadoctor.finding import Reported
+from hadoctor.rule import Rule, Selector, group_code
 from hadoctor.util.package_data import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
@@ -211,6 +213,14 @@ def all_rules() -> tuple[Rule, ...]:
 def rule_of(code: str) -> Rule | None:
     """Returns the rule with this code, without loading any other."""
     return _find_built_in(code) or getattr(sys.modules.get(SITE_PACKAGE), code, None)
+
+
+def is_selected(reported: Reported, selector: Selector) -> bool:
+    """Returns whether the `explains`, `covers` or `clues` of a rule apply to this finding."""
+    if not isinstance(selector, Condition):
+        return reported.within(selector)
+    rule = rule_of(reported.code)
+    return rule is not None and bool(selector & (rule.shows | rule.finds))
 
 
 @cache

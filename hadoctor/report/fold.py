@@ -12,10 +12,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.defect import ForOlderRelease, Obsolete
-from hadoctor.engine.registry import rule_of
+from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural, printable
+from hadoctor.rule import Selector
 from hadoctor.source import Span
 from hadoctor.target import Targets, release
 from hadoctor.thing import Thing, ThingKind
@@ -126,17 +127,17 @@ def _merge_upgrades(findings: Iterable[Reported]) -> Iterator[ShownFinding]:
 
 
 def covers(cover: Reported, other: Reported) -> bool:
-    """Returns whether `cover` makes `other` redundant: its rule lists the other's code in `covers`, and
+    """Returns whether `cover` makes `other` redundant: its rule selects the other in `covers`, and
     `other` is neither worse nor about anything more."""
     rule = rule_of(cover.code)
-    may_cover = rule is not None and other.within(rule.covers) and _is_no_worse(other, cover)
+    may_cover = rule is not None and is_selected(other, rule.covers) and _is_no_worse(other, cover)
     return may_cover and _has_no_other_topics(other.finding, cover.finding)
 
 
 def _parents(findings: Sequence[Reported]) -> dict[int, int]:
     """Returns a map from the index of each covered finding to the index of the finding that covers it."""
     parents: dict[int, int] = {}
-    candidates: dict[tuple[str, ...], _Candidates] = {}
+    candidates: dict[Selector, _Candidates] = {}
     for number, cover in enumerate(findings):
         rule = rule_of(cover.code)
         if rule is None or not rule.covers:
@@ -156,13 +157,13 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
 
 
 class _Candidates:
-    """An index of the findings with certain codes, by file and topic, as a file can have thousands."""
+    """An index of the findings that a rule covers, by file and topic, as a file can have thousands."""
 
-    def __init__(self, findings: Sequence[Reported], codes: tuple[str, ...]) -> None:
+    def __init__(self, findings: Sequence[Reported], covered: Selector) -> None:
         self.by_thing: dict[tuple[str, Thing | None], list[int]] = {}
         """The indexes of the findings by file and topic. The topic None has all findings of the file."""
         for number, reported in enumerate(findings):
-            if reported.within(codes):
+            if is_selected(reported, covered):
                 for topic in (None, *(reported.finding.about or (_ANYTHING,))):
                     self.by_thing.setdefault((reported.finding.at.source.name, topic), []).append(
                         number

@@ -45,10 +45,10 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("PCM010", severity=Severity.WARNING)
+@rule("PCM010", severity=Severity.WARNING, finds=Condition.QUORUM_IGNORED)
 def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     setting = pacemaker.property("no-quorum-policy")
     if setting is None or (setting.value or "").lower() != "ignore":

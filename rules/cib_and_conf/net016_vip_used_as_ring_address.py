@@ -64,7 +64,7 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LinkMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 ADDRESS_PARAMETERS = {
     "ocf:heartbeat:IPaddr": "ip",
@@ -76,7 +76,11 @@ ADDRESS_PARAMETERS = {
 """For each agent that moves an address between nodes, the parameter that holds the address."""
 
 
-@rule("NET016", severity=Severity.ERROR, explains=("NET021", "NET031"))
+@rule(
+    "NET016",
+    severity=Severity.ERROR,
+    explains=Condition.PEER_ADDRESS_HERE | Condition.LINK_ADDRESS_MISSING,
+)
 def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     rings: dict[object, LinkMember] = {
         member.address: member for member in corosync.members if isinstance(member.address, Literal)

@@ -48,10 +48,16 @@ quorum {
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("QUO005", severity=Severity.ERROR, covers=("FEN001",), deliberate=True)
+@rule(
+    "QUO005",
+    severity=Severity.ERROR,
+    finds=Condition.FENCING_OFF,
+    covers=Condition.FENCING_OFF,
+    deliberate=True,
+)
 def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
     fencing_setting = pacemaker.fencing_enabled_setting

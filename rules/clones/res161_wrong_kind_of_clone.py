@@ -39,11 +39,16 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.meta_attributes import set_meta
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES161", severity=Severity.ERROR, explains=("RUN104",), covers=("CON013",))
+@rule(
+    "RES161",
+    severity=Severity.ERROR,
+    explains=Condition.NOT_PROMOTABLE,
+    covers=Condition.NOT_PROMOTABLE,
+)
 def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return

@@ -49,10 +49,10 @@ primitive fence stonith:fence_azure_arm params msi=true
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import Platform
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CLD001", severity=Severity.WARNING, layer="corosync", covers=("TOT006",))
+@rule("CLD001", severity=Severity.WARNING, layer="corosync", covers=Condition.TOKEN_UNSUITABLE)
 def token_too_low_for_platform(corosync: Corosync, platform: Platform) -> Findings:
     entry, token = corosync.entry("totem.token"), corosync.timers.token
     if token < platform.token:

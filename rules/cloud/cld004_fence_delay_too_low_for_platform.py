@@ -47,10 +47,10 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fencing import fence_devices, has_two_nodes, priority_delay
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import format_milliseconds
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CLD004", severity=Severity.WARNING, covers=("FEN004",))
+@rule("CLD004", severity=Severity.WARNING, covers=Condition.FENCE_RACE)
 def fence_delay_too_low_for_platform(
     pacemaker: Pacemaker, platform: Platform, corosync: Corosync | Unknown
 ) -> Findings:

@@ -57,7 +57,12 @@ from hadoctor.source import Span
 from hadoctor.thing import resources
 
 
-@rule("CON013", severity=Severity.ERROR, causes=Condition.RESOURCE_STOPPED)
+@rule(
+    "CON013",
+    severity=Severity.ERROR,
+    finds=Condition.NOT_PROMOTABLE,
+    causes=Condition.RESOURCE_STOPPED,
+)
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
         for member, role, at in _expected_roles(constraint):

@@ -45,10 +45,10 @@ from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import colocation_pairs, stickiness
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CON162", severity=Severity.WARNING)
+@rule("CON162", severity=Severity.WARNING, finds=Condition.COLOCATION_OUTWEIGHED)
 def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
     # Only a finite score other than 0 can be outweighed.
     if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):

@@ -39,10 +39,10 @@ from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import ping_resources
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CON165", severity=Severity.WARNING, covers=("CON017",))
+@rule("CON165", severity=Severity.WARNING, covers=Condition.PING_UNRELIABLE)
 def pings_own_address(pacemaker: Pacemaker) -> Findings:
     pings = ping_resources(pacemaker).values()
     cluster_addresses = (

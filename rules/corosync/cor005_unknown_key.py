@@ -65,7 +65,7 @@ from hadoctor.model.invalid_text import illegal_characters, option_of_dotted_key
 from hadoctor.model.outline import LineFault, TreePosition, merge_faults, pairs
 from hadoctor.model.schema import describe_supporting_releases, suggest_key
 from hadoctor.phrase import IGNORED, did_you_mean, either
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.syntax.tree import Pair
 from hadoctor.thing import option
 
@@ -84,7 +84,7 @@ _COMMON_MISTAKES = {
 }
 
 
-@rule("COR005", severity=Severity.WARNING, covers=("QUO001", "COR024"), reach=Reach.WORD)
+@rule("COR005", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, reach=Reach.WORD)
 def unknown_key(corosync: Corosync) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 

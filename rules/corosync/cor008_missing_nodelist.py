@@ -44,11 +44,16 @@ totem {
 
 from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 
-@rule("COR008", severity=Severity.ERROR, covers=("TOT007",))
+@rule(
+    "COR008",
+    severity=Severity.ERROR,
+    finds=Condition.SECTION_INCOMPLETE,
+    covers=Condition.TRANSPORT_IMPLICIT,
+)
 def missing_nodelist(corosync: Corosync) -> Findings:
     if any(node.is_identifiable for node in corosync.nodes) or not corosync.absent(
         "nodelist.node.ring0_addr"

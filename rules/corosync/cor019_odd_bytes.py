@@ -68,7 +68,7 @@ from hadoctor.model.invalid_text import (
 )
 from hadoctor.model.outline import LineFault, merge_faults, outline
 from hadoctor.phrase import REJECTED, too_long
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync import LINE_BUFFER_SIZE
 from hadoctor.syntax.tree import Junk, Pair, Section, SyntaxProblemKind
@@ -87,7 +87,12 @@ class OddText(NamedTuple):
     """Whether it is the value of a key, rather than a name or a whole line."""
 
 
-@rule("COR019", severity=Severity.WARNING, explains=("COR008", "COR021"), reach=Reach.STATEMENT)
+@rule(
+    "COR019",
+    severity=Severity.WARNING,
+    explains=Condition.SECTION_INCOMPLETE,
+    reach=Reach.STATEMENT,
+)
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "bytes":
         yield altered.finding

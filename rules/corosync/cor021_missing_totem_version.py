@@ -38,12 +38,12 @@ from hadoctor.edit import prepend, set_value
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 VERSION_PATH = "totem.version"
 
 
-@rule("COR021", severity=Severity.ERROR)
+@rule("COR021", severity=Severity.ERROR, finds=Condition.SECTION_INCOMPLETE)
 def missing_totem_version(corosync: Corosync) -> Findings:
     entry = corosync.entry(VERSION_PATH)
     why = "corosync accepts only version: 2"

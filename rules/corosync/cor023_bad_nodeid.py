@@ -66,7 +66,7 @@ RENUMBER = guided("number the nodes 1, 2, 3, … identically on all nodes")
     "COR023",
     severity=Severity.ERROR,
     causes=Condition.STALE_SETTINGS,
-    explains=("PCM006",),
+    explains=Condition.NODE_UNKNOWN | Condition.NODE_NOT_IN_CIB,
     reach=Reach.PLACES,
 )
 def bad_nodeid(corosync: Corosync) -> Findings:

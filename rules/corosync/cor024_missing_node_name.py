@@ -65,11 +65,11 @@ from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guid
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 
-@rule("COR024", severity=Severity.INFO, noted=True)
+@rule("COR024", severity=Severity.INFO, finds=Condition.OPTION_MISSING, noted=True)
 def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unknown) -> Findings:
     links = corosync.links if corosync.target.since("3.0") else ()
     # corosync checks the names of the first N nodes, where N is the number of nodes on the first link.

@@ -59,7 +59,7 @@ from hadoctor.rule import Condition, Findings, rule
     "COR032",
     severity=Severity.ERROR,
     causes=Condition.NODE_ABSENT,
-    explains=("PCM030", "PCM031", "PCM032", "FEN009"),
+    explains=Condition.NODE_UNKNOWN | Condition.NODE_UNFENCEABLE,
 )
 def packaged_stub_config(corosync: Corosync) -> Findings:
     if len(corosync.nodes) != 1:

@@ -44,7 +44,7 @@ from hadoctor.model.pacemaker.agent_info import has_data, is_agent
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 SHARED_STORAGE_AGENTS = (
     "ocf:pacemaker:controld",
@@ -54,7 +54,7 @@ SHARED_STORAGE_AGENTS = (
 )
 
 
-@rule("FEN001", severity=Severity.ERROR, deliberate=True)
+@rule("FEN001", severity=Severity.ERROR, finds=Condition.FENCING_OFF, deliberate=True)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting
     if fencing_setting is None or pacemaker.fencing is not False:

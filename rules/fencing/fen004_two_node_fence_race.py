@@ -48,10 +48,10 @@ from hadoctor.model.pacemaker.fencing import (
     racing_devices,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("FEN004", severity=Severity.WARNING)
+@rule("FEN004", severity=Severity.WARNING, finds=Condition.FENCE_RACE)
 def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
     if not pacemaker.whole or pacemaker.fencing is not True or not has_two_nodes(pacemaker, conf):

@@ -58,7 +58,7 @@ from hadoctor.thing import node, resources
 @rule(
     "FEN008",
     severity=Severity.ERROR,
-    covers=("RES022",),
+    covers=Condition.SWITCHED_OFF,
     causes=Condition.FENCING_BROKEN,
     advice="let the device run on a node other than its target",
 )

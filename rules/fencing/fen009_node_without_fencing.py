@@ -49,6 +49,7 @@ from hadoctor.thing import node
 @rule(
     "FEN009",
     severity=Severity.ERROR,
+    finds=Condition.NODE_UNFENCEABLE,
     causes=Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
     advice="add the node to the pcmk_host_list or pcmk_host_map of a fence device, or create a new device",
 )

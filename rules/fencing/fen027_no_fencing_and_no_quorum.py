@@ -33,10 +33,10 @@ Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("FEN027", severity=Severity.ERROR, covers=("FEN001", "PCM010", "QUO005"))
+@rule("FEN027", severity=Severity.ERROR, covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED)
 def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
     fencing_setting, policy = (
         pacemaker.fencing_enabled_setting,

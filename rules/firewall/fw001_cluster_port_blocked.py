@@ -80,6 +80,7 @@ WHY_DROPPED = "these packets arrive at the interface, but do not get through the
 @rule(
     "FW001",
     severity=Severity.ERROR,
+    finds=Condition.PORT_BLOCKED,
     when=When.NOW,
     causes=Condition.CUT_OFF,
     advice="accept these packets before the rule that drops them",

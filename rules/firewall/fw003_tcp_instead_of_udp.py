@@ -64,7 +64,7 @@ from ._packets import near_miss_things
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    explains=("FW001",),
+    explains=Condition.PORT_BLOCKED,
     advice="accept udp instead of tcp",
 )
 def tcp_instead_of_udp(corosync: Corosync, crossing: FirewallContext) -> Findings:

@@ -66,7 +66,7 @@ from ._packets import near_miss_things
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    explains=("FW001",),
+    explains=Condition.PORT_BLOCKED,
     advice="accept the port that the cluster uses",
 )
 def port_range_mismatch(corosync: Corosync, crossing: FirewallContext) -> Findings:

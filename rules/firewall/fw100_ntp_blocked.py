@@ -63,7 +63,7 @@ from hadoctor.model.firewall.packets import (
     single_port,
 )
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import affected_things, obstacle_evidence
 
@@ -75,7 +75,7 @@ WHY = "the clock drifts away from those of the other nodes"
     "FW100",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("TIM003",),
+    explains=Condition.CLOCK_UNSYNCHRONISED | Condition.CLOCK_WRONG,
     advice="accept outgoing UDP packets to port 123",
 )
 def ntp_blocked(clock: Clock, crossing: FirewallContext, interfaces: Interfaces) -> Findings:

@@ -71,7 +71,13 @@ from ._path_mtu import NarrowLink, find_narrow_links, find_small_interfaces
 ADVICE = "set the same MTU on all interfaces of the link and on the switch"
 
 
-@rule("NET022", severity=Severity.WARNING, when=When.NOW, shows=Condition.LARGE_PACKETS_LOST)
+@rule(
+    "NET022",
+    severity=Severity.WARNING,
+    finds=Condition.PATH_MTU_SMALL,
+    when=When.NOW,
+    shows=Condition.LARGE_PACKETS_LOST,
+)
 def path_mtu_small(
     running: RunningMap,
     interfaces: Interfaces,

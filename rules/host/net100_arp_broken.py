@@ -63,7 +63,11 @@ from ._dead_routes import dead_routes
 
 
 @rule(
-    "NET100", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF, explains=("NET102",)
+    "NET100",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+    explains=Condition.GATEWAY_SILENT,
 )
 def arp_broken(
     routes: Routes,

@@ -55,7 +55,13 @@ from hadoctor.thing import links, node
 from ._dead_routes import dead_routes
 
 
-@rule("NET102", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
+@rule(
+    "NET102",
+    severity=Severity.ERROR,
+    finds=Condition.GATEWAY_SILENT,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+)
 def gateway_silent(
     routes: Routes,
     running: RunningMap | Unknown,

@@ -50,7 +50,7 @@ from ._dead_routes import dead_routes
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=Condition.CUT_OFF,
-    explains=("NET102", "NET340", "NET341", "NET342"),
+    explains=Condition.GATEWAY_SILENT | Condition.PATH_IMPAIRED,
 )
 def traffic_disturbed(
     qdiscs: Qdiscs,

@@ -50,7 +50,13 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
 
 
-@rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BAD_PATH_EFFECTS)
+@rule(
+    "NET340",
+    severity=Severity.WARNING,
+    finds=Condition.PATH_IMPAIRED,
+    when=When.NOW,
+    may_cause=BAD_PATH_EFFECTS,
+)
 def path_slow(measured: MeasuredPaths) -> Findings:
     for bad, good in measured.by_link(measured.slow):
         worst = max(bad, key=lambda ping: ping.round_trip)

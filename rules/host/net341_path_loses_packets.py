@@ -53,11 +53,12 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
 @rule(
     "NET341",
     severity=Severity.WARNING,
+    finds=Condition.PATH_IMPAIRED,
     when=When.NOW,
     may_cause=BAD_PATH_EFFECTS,
     # knet mistakes a packet that is lost at random for one that was too large, so NET022 may report a small
     # MTU as a consequence.
-    explains=("NET022",),
+    explains=Condition.PATH_MTU_SMALL,
 )
 def path_loses_packets(measured: MeasuredPaths) -> Findings:
     for ping in measured.pings.pings:

@@ -49,7 +49,13 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._measured import describe_path, describe_suspects, path_things
 
 
-@rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)
+@rule(
+    "NET342",
+    severity=Severity.WARNING,
+    finds=Condition.PATH_IMPAIRED | Condition.LARGE_PACKETS_LOST,
+    when=When.NOW,
+    causes=Condition.LARGE_PACKETS_LOST,
+)
 def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
     for bad, good in measured.by_link(lambda ping: ping.large_lost):
         worst = min(bad, key=lambda ping: ping.largest)

@@ -57,7 +57,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import address, links, node
 
 from ._dead_routes import dead_routes
@@ -69,10 +69,11 @@ WHY = "packets for {} go to whichever host answered last"
 @rule(
     "NET343",
     severity=Severity.ERROR,
+    finds=Condition.ADDRESS_USED_TWICE,
     when=When.NOW,
     noted=True,
     causes=BAD_PATH_EFFECTS,
-    explains=("NET341",),
+    explains=Condition.PATH_IMPAIRED,
 )
 def address_used_twice(
     measured: MeasuredPaths,

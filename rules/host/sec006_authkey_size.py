@@ -58,7 +58,9 @@ from hadoctor.rule import Condition, Findings, rule
 MIN_KEY_BYTES, MAX_KEY_BYTES = 128, 4096
 
 
-@rule("SEC006", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
+@rule(
+    "SEC006", severity=Severity.ERROR, finds=Condition.BAD_AUTHKEY, causes=Condition.COROSYNC_DOWN
+)
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file

@@ -37,7 +37,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 MIN_KEY_BYTES = 128
 MIN_DISTINCT_BYTES = 64
@@ -46,7 +46,7 @@ MIN_DISTINCT_CHARACTERS = 40
 """128 random characters of base64 have at least this many different values; ordinary text has fewer."""
 
 
-@rule("SEC007", severity=Severity.WARNING)
+@rule("SEC007", severity=Severity.WARNING, finds=Condition.BAD_AUTHKEY)
 def authkey_low_entropy(key: Authkey) -> Findings:
     if key.file.size < MIN_KEY_BYTES or key.distinct >= (
         MIN_DISTINCT_CHARACTERS if key.text else MIN_DISTINCT_BYTES

@@ -112,9 +112,10 @@ DifferenceGroup = list[SettingDifference]
 @rule(
     "CLU001",
     severity=Severity.ERROR,
-    clues=("COR", "TOT", "QUO", "SEC011", "RUN003"),
+    finds=Condition.CONF_DIFFERS,
+    clues=Condition.CONF_FAULTY | Condition.STALE_SETTINGS,
     # The rule covers itself, so that the text report folds the differences in one file into the first.
-    covers=("CLU001", "CLU003"),
+    covers=Condition.CONF_DIFFERS,
 )
 def config_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:

@@ -58,7 +58,13 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CLU003", severity=Severity.WARNING, causes=Condition.COROSYNC_DOWN, clues=("RUN003",))
+@rule(
+    "CLU003",
+    severity=Severity.WARNING,
+    finds=Condition.CONF_DIFFERS,
+    causes=Condition.COROSYNC_DOWN,
+    clues=Condition.STALE_SETTINGS,
+)
 def config_version_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         entries = [file.entry("totem.config_version") for file in cluster.files]

@@ -79,7 +79,7 @@ nodelist {
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.clusters import Clash, Cluster, find_clashes, is_globally_unique, node_addresses
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 MAX_SHOWN_ADDRESSES = 8
 """The maximum number of shared addresses that one finding points to."""
@@ -88,7 +88,7 @@ MAX_SHOWN_ADDRESSES = 8
 @rule(
     "CLU014",
     severity=Severity.WARNING,
-    clues=("RUN003",),
+    clues=Condition.STALE_SETTINGS,
     advice="if the nodes belong together, give them the same cluster_name and nodelist; otherwise remove the address from one of the clusters",
 )
 def address_in_two_clusters(fleet: Fleet) -> Findings:

@@ -57,13 +57,13 @@ totem {
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import differences
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 VERSION_PATH = "totem.config_version"
 FIX = guided("set the same config_version on all nodes, and increase it with each change")
 
 
-@rule("COR034", severity=Severity.INFO)
+@rule("COR034", severity=Severity.INFO, finds=Condition.NO_CONFIG_VERSION)
 def no_config_version(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         entries = [file.entry(VERSION_PATH) for file in cluster.files]

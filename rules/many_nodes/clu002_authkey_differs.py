@@ -86,7 +86,7 @@ FIX = guided("copy the key of the nodes that work to the others, while those are
     "CLU002",
     severity=Severity.ERROR,
     causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
-    clues=("SEC005", "SEC006", "SEC007"),
+    clues=Condition.BAD_AUTHKEY,
 )
 def authkey_differs(peers: Peers) -> Findings:
     for peer in peers.members:

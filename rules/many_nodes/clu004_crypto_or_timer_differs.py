@@ -61,7 +61,7 @@ WHY_SPLIT = "the nodes do not hear each other"
     "CLU004",
     severity=Severity.ERROR,
     causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
-    clues=("RUN003",),
+    clues=Condition.STALE_SETTINGS,
 )
 def crypto_or_timer_differs(peers: Peers) -> Findings:
     reported: set[str] = set()

@@ -55,7 +55,7 @@ DAEMONS = ("corosync", "pacemaker")
     severity=Severity.WARNING,
     layer="host",
     may_cause=Condition.NODE_ABSENT,
-    explains=("RUN034",),
+    explains=Condition.MIXED_RELEASES,
     advice="upgrade the older nodes, one at a time",
 )
 def versions_differ(peers: Peers) -> Findings:

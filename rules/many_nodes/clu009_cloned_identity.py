@@ -60,7 +60,7 @@ FIX = guided("give each host its own")
     "CLU009",
     severity=Severity.ERROR,
     causes=Condition.NO_RING | Condition.NODE_ABSENT,
-    clues=("NET013", "NET021"),
+    clues=Condition.NAMES_CONFLICT | Condition.PEER_ADDRESS_HERE,
 )
 def cloned_identity(peers: Peers) -> Findings:
     owners: dict[tuple[str, str], dict[Peer, Span]] = {}

@@ -84,7 +84,7 @@ FIX = guided("write the same lines into the hosts file of all nodes")
     severity=Severity.ERROR,
     layer="names",
     causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
-    clues=("NET010",),
+    clues=Condition.NAMES_CONFLICT,
 )
 def hosts_differ(peers: Peers) -> Findings:
     yield from peers.silent(Names)

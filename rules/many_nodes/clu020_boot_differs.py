@@ -41,7 +41,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon
 
 from ._sides import ValueGroup, group_by_value, group_locations, node_things
@@ -56,7 +56,7 @@ OPTIONAL_SERVICES = ("sbd", "corosync-qdevice")
 """Services that are often installed but not used."""
 
 
-@rule("CLU020", severity=Severity.WARNING, layer="host", clues=("SYS023", "SYS024"))
+@rule("CLU020", severity=Severity.WARNING, layer="host", clues=Condition.NOT_STARTED_AT_BOOT)
 def boot_differs(peers: Peers) -> Findings:
     known = peers.each(Services)
     differing: dict[tuple[ValueGroup, ...], list[str]] = {}

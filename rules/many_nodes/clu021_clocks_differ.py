@@ -40,7 +40,7 @@ Shortly after a boot, while the time service is still correcting the clock.
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 
 from ._paths import list_names
@@ -52,7 +52,11 @@ FIX = guided("let all nodes follow the same time sources")
 
 
 @rule(
-    "CLU021", severity=Severity.WARNING, when=When.STATE, layer="time", clues=("TIM001", "TIM003")
+    "CLU021",
+    severity=Severity.WARNING,
+    when=When.STATE,
+    layer="time",
+    clues=Condition.TIME_SERVICE_OFF | Condition.CLOCK_UNSYNCHRONISED | Condition.CLOCK_WRONG,
 )
 def clocks_differ(peers: Peers) -> Findings:
     clocks = dict(peers.each(ClockOffset))

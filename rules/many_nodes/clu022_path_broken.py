@@ -86,11 +86,12 @@ MEMBERS_CLUE = Clue("corosync-cmapctl", "the nodes list different members")
 @rule(
     "CLU022",
     severity=Severity.ERROR,
+    finds=Condition.PATH_BROKEN | Condition.NODE_LOST,
     layer="network",
     when=When.NOW,
     shows=Condition.LINK_DOWN | Condition.NODE_ABSENT,
     causes=Condition.CUT_OFF,
-    explains=("RUN010",),
+    explains=Condition.FOREIGN_PACKETS,
 )
 def path_broken(peers: Peers) -> Findings:
     if not peers.simultaneous:

@@ -58,7 +58,7 @@ from ._sides import node_things
     when=When.NOW,
     shows=Condition.LARGE_PACKETS_LOST,
     causes=Condition.LARGE_PACKETS_LOST,
-    explains=("NET342",),
+    explains=Condition.LARGE_PACKETS_LOST,
 )
 def large_packets_lost(peers: Peers) -> Findings:
     for peer in peers.members:

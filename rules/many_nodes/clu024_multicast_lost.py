@@ -84,7 +84,7 @@ FIX = guided("enable an IGMP querier on the switch, or change to a unicast trans
     when=When.NOW,
     shows=Condition.NODE_ABSENT,
     causes=Condition.CUT_OFF,
-    explains=("CLU022", "RUN013"),
+    explains=Condition.PATH_BROKEN | Condition.MESSAGE_STUCK,
 )
 def multicast_lost(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))

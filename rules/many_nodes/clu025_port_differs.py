@@ -54,8 +54,8 @@ FIX = guided(
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    explains=("CLU001",),
-    clues=("RUN003",),
+    explains=Condition.CONF_DIFFERS,
+    clues=Condition.STALE_SETTINGS,
 )
 def port_differs(peers: Peers) -> Findings:
     for link in peers.links:

@@ -71,8 +71,8 @@ from ._sides import node_things
     layer="network",
     when=When.NOW,
     causes=Condition.CUT_OFF | Condition.RING_UNSTABLE,
-    explains=("NET343",),
-    clues=("NET021",),
+    explains=Condition.ADDRESS_USED_TWICE,
+    clues=Condition.PEER_ADDRESS_HERE,
 )
 def address_taken(peers: Peers) -> Findings:
     if not peers.simultaneous:

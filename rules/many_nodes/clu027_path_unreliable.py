@@ -58,7 +58,7 @@ from ._sides import node_things
     layer="network",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
-    explains=("CLU022",),
+    explains=Condition.PATH_BROKEN,
 )
 def path_unreliable(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))

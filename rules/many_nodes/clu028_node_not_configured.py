@@ -49,7 +49,7 @@ from ._sides import node_things
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.NODE_ABSENT | Condition.NODE_UNCLEAN | Condition.NO_QUORUM,
-    explains=("RUN027",),
+    explains=Condition.CONF_MISSING,
 )
 def node_not_configured(peers: Peers) -> Findings:
     for peer in peers.unconfigured:

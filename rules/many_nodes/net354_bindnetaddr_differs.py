@@ -68,7 +68,7 @@ from hadoctor.thing import links
 from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 
-@rule("NET354", severity=Severity.WARNING, clues=("NET006",))
+@rule("NET354", severity=Severity.WARNING, clues=Condition.BAD_BINDNETADDR)
 def bindnetaddr_differs(peers: Peers) -> Findings:
     by_peer = dict(peers.each(Interfaces))
     for link in sorted({number for peer in by_peer for number in peer.corosync.interfaces}):

@@ -57,10 +57,10 @@ from hadoctor.model.addresses import Network, is_bindnetaddr_overridden, network
 from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET001", severity=Severity.WARNING, noted=True)
+@rule("NET001", severity=Severity.WARNING, finds=Condition.BAD_BINDNETADDR, noted=True)
 def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     addresses = {parse(entry.text) for node in corosync.nodes for entry in node.addresses.values()}
     for number, keys in sorted(corosync.interfaces.items()):

@@ -46,10 +46,10 @@ from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET002", severity=Severity.INFO, covers=("NET001",))
+@rule("NET002", severity=Severity.INFO, covers=Condition.BAD_BINDNETADDR)
 def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
     is_version_2 = corosync.target.before("3.0")
     first = next((node for node in corosync.nodes if node.position == 0), None)

@@ -59,7 +59,12 @@ from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET003", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN016",))
+@rule(
+    "NET003",
+    severity=Severity.ERROR,
+    causes=Condition.CUT_OFF,
+    explains=Condition.LINK_ADDRESS_DEAD,
+)
 def loopback_address(corosync: Corosync) -> Findings:
     # A cluster of one node may use the loopback address.
     if (len(corosync.nodes) or corosync.votes.expected_votes) == 1:

@@ -82,7 +82,11 @@ from hadoctor.rule import Condition, Findings, rule
 
 
 @rule(
-    "NET004", severity=Severity.ERROR, layer="names", causes=Condition.CUT_OFF, explains=("RUN016",)
+    "NET004",
+    severity=Severity.ERROR,
+    layer="names",
+    causes=Condition.CUT_OFF,
+    explains=Condition.LINK_ADDRESS_DEAD,
 )
 def name_resolves_to_loopback(
     corosync: Corosync, hosts: Hosts, resolver: Names | Unknown

@@ -62,10 +62,10 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import is_bindnetaddr_overridden, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET006", severity=Severity.ERROR, noted=True)
+@rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, noted=True)
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     known = isinstance(interfaces, Interfaces)
     # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.

@@ -63,10 +63,10 @@ from hadoctor.model.addresses import BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET010", severity=Severity.ERROR, layer="names")
+@rule("NET010", severity=Severity.ERROR, finds=Condition.NAMES_CONFLICT, layer="names")
 def hosts_conflict(
     corosync: Corosync,
     hosts: Hosts,

@@ -62,10 +62,10 @@ from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("NET013", severity=Severity.INFO, noted=True)
+@rule("NET013", severity=Severity.INFO, finds=Condition.NAMES_CONFLICT, noted=True)
 def node_name_vs_uname(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:

@@ -50,7 +50,13 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 
-@rule("NET021", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
+@rule(
+    "NET021",
+    severity=Severity.ERROR,
+    finds=Condition.PEER_ADDRESS_HERE,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+)
 def address_of_another_node(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:

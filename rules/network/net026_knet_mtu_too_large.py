@@ -56,7 +56,7 @@ blocks fit into knet_mtu. Its largest packets can thus be up to this much smalle
 fit the interface."""
 
 
-@rule("NET026", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN013",))
+@rule("NET026", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=Condition.MESSAGE_STUCK)
 def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     entry = corosync.entry("totem.knet_mtu")
     if entry is None or not entry.number or corosync.transport != "knet":

@@ -55,7 +55,7 @@ from hadoctor.thing import links
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.CUT_OFF | Condition.COROSYNC_DOWN,
-    explains=("NET019",),
+    explains=Condition.NO_ROUTE,
     advice="remove the address from the other host, then restart the interface here",
 )
 def address_taken(corosync: Corosync, interfaces: Interfaces) -> Findings:

@@ -39,14 +39,14 @@ from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.settings import ConfiguredOperation
 from hadoctor.model.pacemaker.timing import cached_interval, recurring_monitors
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option, resources
 
 SYSTEMD_MONITOR = ("60s", "100s")
 """Interval and timeout that the crm shell and pcs advise for the monitor of a systemd unit."""
 
 
-@rule("OPS001", severity=Severity.WARNING, covers=("OPS001",))
+@rule("OPS001", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, covers=("OPS001",))
 def no_monitor(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return  # A part that could not be parsed may define the monitor.

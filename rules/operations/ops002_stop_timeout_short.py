@@ -48,13 +48,13 @@ from hadoctor.model.pacemaker.timing import (
     format_milliseconds,
     group_by_origin,
 )
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 UNIT_CLASSES = ("systemd", "upstart")
 WHY = "a slow stop counts as failed: the node is fenced, or without fencing the resource is blocked"
 
 
-@rule("OPS002", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("OPS002", severity=Severity.ERROR, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
 def stop_timeout_short(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return

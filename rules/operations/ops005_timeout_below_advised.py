@@ -42,10 +42,10 @@ from hadoctor.model.pacemaker.timing import (
     format_milliseconds,
     group_by_origin,
 )
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("OPS005", severity=Severity.WARNING, reach=Reach.STATEMENT)
+@rule("OPS005", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
 def timeout_below_advised(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return

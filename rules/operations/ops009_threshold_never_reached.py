@@ -32,11 +32,11 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.timing import expiries, recurring_monitors, thresholds
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("OPS009", severity=Severity.WARNING)
+@rule("OPS009", severity=Severity.WARNING, finds=Condition.THRESHOLD_UNREACHABLE)
 def threshold_never_reached(pacemaker: EachResource) -> Findings:
     by_resource = {
         resource.id: threshold

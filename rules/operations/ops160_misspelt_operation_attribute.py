@@ -38,12 +38,12 @@ from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import did_you_mean, quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 
 
-@rule("OPS160", severity=Severity.WARNING, covers=("OPS001", "OPS002", "OPS005"), reach=Reach.WORD)
+@rule("OPS160", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, reach=Reach.WORD)
 def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
     misspelt: dict[tuple[str, str], dict[Setting, Resource]] = {}
     unfixable = set()

@@ -55,7 +55,7 @@ ICMP_NAMES = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time 
     when=When.NOW,
     shows=Condition.LINK_DOWN,
     causes=Condition.CUT_OFF,
-    explains=("RUN073",),
+    explains=Condition.LINK_LOST,
 )
 def packets_refused(paths: PacketPaths) -> Findings:
     for group in group_paths(paths, _icmp_error):

@@ -58,7 +58,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     "NET353",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=("RUN037", "RUN010"),
+    explains=Condition.FOREIGN_PACKETS,
 )
 def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
     flows = [flow for flow in paths.strangers if flow.target == running.group]

@@ -63,7 +63,7 @@ COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --al
     when=When.NOW,
     shows=Condition.LINK_DOWN | Condition.PACKETS_REJECTED,
     causes=Condition.CUT_OFF,
-    explains=("RUN073",),
+    explains=Condition.LINK_LOST,
 )
 def peer_sends_elsewhere(
     paths: PacketPaths, running: RunningMap, conf: Corosync | Unknown

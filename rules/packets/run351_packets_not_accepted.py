@@ -62,7 +62,7 @@ RECENT_SECONDS = 60.0
     when=When.NOW,
     shows=Condition.LINK_DOWN | Condition.PACKETS_REJECTED,
     causes=Condition.CUT_OFF,
-    explains=("RUN073", "RUN010"),
+    explains=Condition.LINK_LOST | Condition.FOREIGN_PACKETS,
 )
 def packets_not_accepted(
     paths: PacketPaths, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown

@@ -46,10 +46,10 @@ totem {
 from hadoctor.facts.node.files import Proxmox, config_version
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("COR130", severity=Severity.ERROR, covers=("COR034",))
+@rule("COR130", severity=Severity.ERROR, covers=Condition.NO_CONFIG_VERSION)
 def proxmox_config_version(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if not proxmox.present:
         return

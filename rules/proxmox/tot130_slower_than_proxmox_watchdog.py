@@ -53,7 +53,7 @@ totem {
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import DEFAULT_TOKEN_COEFFICIENT, Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 WATCHDOG_MS = 60_000
 UPDATE_MS = 10_000
@@ -64,7 +64,7 @@ PROXMOX_COEFFICIENT = 125
 """The token_coefficient with which Proxmox VE creates clusters, in milliseconds."""
 
 
-@rule("TOT130", severity=Severity.WARNING, covers=("TOT023",))
+@rule("TOT130", severity=Severity.WARNING, covers=Condition.TOKEN_UNSUITABLE)
 def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if not proxmox.present or len(corosync.nodes) < 2:
         return

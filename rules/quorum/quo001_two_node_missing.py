@@ -47,7 +47,9 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 
-@rule("QUO001", severity=Severity.WARNING, causes=Condition.NO_QUORUM)
+@rule(
+    "QUO001", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, causes=Condition.NO_QUORUM
+)
 def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
     if not votes.counted or votes.two_node or votes.device or votes.auto_tie_breaker:

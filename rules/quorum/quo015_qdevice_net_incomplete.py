@@ -61,7 +61,12 @@ CASE_INSENSITIVE = ("tls", "mode", "keep_active_partition_tie_breaker")
 """The only keys whose values corosync-qdevice reads case-insensitively."""
 
 
-@rule("QUO015", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
+@rule(
+    "QUO015",
+    severity=Severity.ERROR,
+    causes=Condition.QDEVICE_LOST,
+    explains=Condition.QDEVICE_DOWN,
+)
 def qdevice_net_incomplete(corosync: Corosync) -> Findings:
     model = corosync.entry("quorum.device.model")
     sections = corosync.sections("quorum.device")

@@ -52,11 +52,11 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import service_units
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES008", severity=Severity.ERROR, explains=("RUN043", "RUN106"))
+@rule("RES008", severity=Severity.ERROR, explains=Condition.RUNS_TWICE)
 def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Findings:
     for resource in pacemaker.services:
         starters = [

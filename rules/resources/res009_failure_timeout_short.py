@@ -45,11 +45,11 @@ from hadoctor.model.pacemaker.timing import (
     longest_timeout,
 )
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES009", severity=Severity.WARNING, covers=("OPS009",))
+@rule("RES009", severity=Severity.WARNING, covers=Condition.THRESHOLD_UNREACHABLE)
 def failure_timeout_short(pacemaker: EachResource) -> Findings:
     slowest = longest_timeout(pacemaker)
     by_value: dict[str, list[Expiry]] = {}

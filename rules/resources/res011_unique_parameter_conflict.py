@@ -52,7 +52,12 @@ Holder = tuple[Resource, Setting]
 """A resource, and its setting of the unique parameter."""
 
 
-@rule("RES011", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, explains=("RUN007",))
+@rule(
+    "RES011",
+    severity=Severity.ERROR,
+    causes=Condition.RESOURCE_DOWN,
+    explains=Condition.VIP_USED_TWICE,
+)
 def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
     for agent, name, holders in _find_conflicts(pacemaker):
         (_, setting), *others = holders

@@ -77,7 +77,12 @@ from ._vip_network import find_vip_fault
 FIX = guided("set nic and cidr_netmask, or use an address in a network of the nodes")
 
 
-@rule("RES014", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
+@rule(
+    "RES014",
+    severity=Severity.ERROR,
+    finds=Condition.SUBNET_MISSING,
+    causes=Condition.RESOURCE_DOWN,
+)
 def vip_outside_subnets(
     pacemaker: Pacemaker,
     interfaces: Interfaces,

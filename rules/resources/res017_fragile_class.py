@@ -31,10 +31,10 @@ primitive web systemd:apache2 op monitor interval=30s
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("RES017", severity=Severity.INFO)
+@rule("RES017", severity=Severity.INFO, finds=Condition.CLASS_DEPRECATED)
 def fragile_class(pacemaker: Pacemaker) -> Findings:
     scripts = [
         service

@@ -57,7 +57,7 @@ from hadoctor.model.pacemaker.services import DRBD_AGENT
 from hadoctor.model.pacemaker.settings import AttributeSets, ConfiguredOperation, Setting
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import option, resources
 
 
@@ -90,7 +90,13 @@ class Switch(NamedTuple):
     """The resources that do not override the setting."""
 
 
-@rule("RES022", severity=Severity.WARNING, when=When.NOW, explains=("RUN108",))
+@rule(
+    "RES022",
+    severity=Severity.WARNING,
+    finds=Condition.SWITCHED_OFF,
+    when=When.NOW,
+    explains=Condition.WAITS_FOR_RESOURCE,
+)
 def left_stopped_or_unmanaged(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, reasons: Reasons
 ) -> Findings:

@@ -32,13 +32,13 @@ primitive web systemd:apache2 op monitor interval=30s
 from hadoctor.finding import Finding, Note, Reach, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
 
 
-@rule("RES041", severity=Severity.ERROR, covers=("RES017",), reach=Reach.STATEMENT)
+@rule("RES041", severity=Severity.ERROR, covers=Condition.CLASS_DEPRECATED, reach=Reach.STATEMENT)
 def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:

@@ -68,14 +68,20 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 STEADY_ROLES = ("started", "stopped")
 """Roles of resources that are not moving."""
 
 
-@rule("RUN007", severity=Severity.ERROR, layer="resources", when=When.NOW)
+@rule(
+    "RUN007",
+    severity=Severity.ERROR,
+    finds=Condition.VIP_USED_TWICE,
+    layer="resources",
+    when=When.NOW,
+)
 def duplicate_vip(
     interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
 ) -> Findings:

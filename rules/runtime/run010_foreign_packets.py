@@ -53,6 +53,7 @@ RECENT_SECONDS = 60.0
 @rule(
     "RUN010",
     severity=Severity.ERROR,
+    finds=Condition.FOREIGN_PACKETS,
     layer="corosync",
     when=When.NOW,
     shows=Condition.PACKETS_REJECTED,

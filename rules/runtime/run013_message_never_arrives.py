@@ -58,6 +58,7 @@ second."""
 @rule(
     "RUN013",
     severity=Severity.ERROR,
+    finds=Condition.MESSAGE_STUCK,
     layer="corosync",
     when=When.NOW,
     shows=Condition.LARGE_PACKETS_LOST,

@@ -56,7 +56,7 @@ back."""
     when=When.NOW,
     shows=Condition.RING_UNSTABLE,
     causes=Condition.CUT_OFF,
-    explains=("RUN007",),
+    explains=Condition.VIP_USED_TWICE,
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def ring_unstable(log: Log) -> Findings:

@@ -56,6 +56,7 @@ from hadoctor.thing import links
 @rule(
     "RUN016",
     severity=Severity.ERROR,
+    finds=Condition.LINK_ADDRESS_DEAD,
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,

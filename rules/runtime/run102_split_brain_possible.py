@@ -49,11 +49,17 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 
-@rule("RUN102", severity=Severity.WARNING, layer="resources", when=When.NOW)
+@rule(
+    "RUN102",
+    severity=Severity.WARNING,
+    finds=Condition.SPLIT_BRAIN_POSSIBLE,
+    layer="resources",
+    when=When.NOW,
+)
 def split_brain_possible(
     membership: Membership, running: RunningMap, cluster: ClusterState, log: Log
 ) -> Findings:

@@ -37,11 +37,17 @@ from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.services import UNIT_CLASSES
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 
-@rule("RUN106", severity=Severity.WARNING, layer="resources", when=When.NOW)
+@rule(
+    "RUN106",
+    severity=Severity.WARNING,
+    finds=Condition.RUNS_TWICE,
+    layer="resources",
+    when=When.NOW,
+)
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
     own_name = cluster.name_of(running.own.nodeid) if running.own else None
     if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:

@@ -31,10 +31,16 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 from hadoctor.facts.node.files import CONF, LOCAL_CONF, ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
-@rule("RUN131", severity=Severity.WARNING, layer="corosync", when=When.NOW, covers=("RUN027",))
+@rule(
+    "RUN131",
+    severity=Severity.WARNING,
+    layer="corosync",
+    when=When.NOW,
+    covers=Condition.CONF_MISSING,
+)
 def proxmox_copy_differs(files: ClusterFiles) -> Findings:
     state = files.pmxcfs
     if state is None or not state.differs:

@@ -54,7 +54,7 @@ from hadoctor.model.pacemaker.placement import ConstraintPair, colocation_pairs,
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 SCALE_UP_MARGIN = 10
 """The promotion score of a secondary in sync, minus that of a failed primary."""
@@ -62,7 +62,7 @@ SCALE_OUT_MARGIN = 30
 """The difference between these promotion scores in a scale-out system."""
 
 
-@rule("SAP001", severity=Severity.WARNING, covers=("CON162",))
+@rule("SAP001", severity=Severity.WARNING, covers=Condition.COLOCATION_OUTWEIGHED)
 def takeover_blocked(pacemaker: Pacemaker) -> Findings:
     by_database: dict[Resource, list[tuple[int, ConstraintPair]]] = {}
     for tie in pacemaker.once(colocation_pairs):

@@ -43,14 +43,14 @@ from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import colocation_pairs
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._instances import enqueue_pairs, ties_between
 
 WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
 
 
-@rule("SAP004", severity=Severity.WARNING, covers=("CON162",))
+@rule("SAP004", severity=Severity.WARNING, covers=Condition.COLOCATION_OUTWEIGHED)
 def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
         pair_text = f"ASCS '{ascs.id}' and ERS '{ers.id}'"

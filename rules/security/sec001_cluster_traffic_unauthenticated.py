@@ -48,12 +48,18 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 
 
-@rule("SEC001", severity=Severity.WARNING, covers=("SEC013",), deliberate=True)
+@rule(
+    "SEC001",
+    severity=Severity.WARNING,
+    finds=Condition.UNAUTHENTICATED,
+    covers=Condition.CRYPTO_DEPRECATED,
+    deliberate=True,
+)
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.
     if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.known:

@@ -64,6 +64,6 @@ def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Find
         "authkey is unused because encryption is off",
         at=authkey.source.whole,
         notes=(Note(corosync.place("totem"), "encryption is off here"),),
-        why="cluster traffic is not protected; see SEC001",
+        why="cluster traffic is not protected",
         fix=guided("enable encryption on all nodes, or delete the key"),
     )

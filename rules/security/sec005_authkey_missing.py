@@ -54,7 +54,9 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("SEC005", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
+@rule(
+    "SEC005", severity=Severity.ERROR, finds=Condition.BAD_AUTHKEY, causes=Condition.COROSYNC_DOWN
+)
 def authkey_missing(
     corosync: Corosync, authkey: AuthkeyFile | Unknown, key: Authkey | Unknown
 ) -> Findings:

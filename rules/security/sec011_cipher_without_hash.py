@@ -46,10 +46,10 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("SEC011", severity=Severity.ERROR)
+@rule("SEC011", severity=Severity.ERROR, finds=Condition.CONF_FAULTY)
 def cipher_without_hash(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     if not crypto.encrypted or crypto.hash != "none" or corosync.target.since("3.1.11"):

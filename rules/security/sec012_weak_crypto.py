@@ -46,10 +46,10 @@ quorum {
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("SEC012", severity=Severity.WARNING, covers=("SEC013",))
+@rule("SEC012", severity=Severity.WARNING, covers=Condition.CRYPTO_DEPRECATED)
 def weak_crypto(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     if not crypto.on or not corosync.crypto.known:

@@ -41,12 +41,12 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 
 
-@rule("SEC013", severity=Severity.INFO)
+@rule("SEC013", severity=Severity.INFO, finds=Condition.CRYPTO_DEPRECATED)
 def crypto_none_next_release(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)

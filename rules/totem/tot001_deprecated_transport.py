@@ -41,11 +41,17 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import TO_KNET
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 
-@rule("TOT001", severity=Severity.WARNING, covers=("SEC001", "TOT015"), deliberate=True)
+@rule(
+    "TOT001",
+    severity=Severity.WARNING,
+    finds=Condition.TRANSPORT_DEPRECATED,
+    covers=Condition.UNAUTHENTICATED | Condition.SINGLE_LINK,
+    deliberate=True,
+)
 def deprecated_transport(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.transport")
     if entry is None or entry.value not in ("udp", "udpu") or corosync.target.before("3.0"):

@@ -52,13 +52,13 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 REPORTED_ELSEWHERE = ("bindnetaddr", "ttl", "memberaddr")
 """The keys that NET002, TOT008 and COR025 report."""
 
 
-@rule("TOT002", severity=Severity.INFO, covers=("TOT003", "TOT004"))
+@rule("TOT002", severity=Severity.INFO, covers=Condition.BAD_MULTICAST)
 def udp_only_key_ignored(corosync: Corosync) -> Findings:
     transport = corosync.transport
     ignored = [

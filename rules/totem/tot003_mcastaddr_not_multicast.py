@@ -63,10 +63,10 @@ from hadoctor.model import address
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("TOT003", severity=Severity.ERROR)
+@rule("TOT003", severity=Severity.ERROR, finds=Condition.BAD_MULTICAST)
 def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
     links = {link.number: link for link in corosync.links}
     udp = corosync.transport == "udp"

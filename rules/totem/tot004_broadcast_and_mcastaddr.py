@@ -45,10 +45,10 @@ totem {
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("TOT004", severity=Severity.WARNING)
+@rule("TOT004", severity=Severity.WARNING, finds=Condition.BAD_MULTICAST)
 def broadcast_and_mcastaddr(corosync: Corosync) -> Findings:
     udp = corosync.transport == "udp"
     for _, keys in sorted(corosync.interfaces.items()):

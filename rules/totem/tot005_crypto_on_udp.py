@@ -44,10 +44,10 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED, TO_KNET
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("TOT005", severity=Severity.ERROR, covers=("TOT001",))
+@rule("TOT005", severity=Severity.ERROR, covers=Condition.TRANSPORT_DEPRECATED)
 def crypto_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.entry("totem.transport")
     if transport is None or corosync.transport == "knet" or not corosync.crypto.on:

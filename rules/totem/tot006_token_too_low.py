@@ -37,14 +37,14 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 LOW_TOKEN_MS, MIN_TOKEN_MS = 1000, 30
 """A token timeout below LOW_TOKEN_MS is reported here. Corosync rejects one below MIN_TOKEN_MS, which
 TOT024 reports."""
 
 
-@rule("TOT006", severity=Severity.WARNING)
+@rule("TOT006", severity=Severity.WARNING, finds=Condition.TOKEN_UNSUITABLE)
 def token_too_low(corosync: Corosync) -> Findings:
     entry, token = corosync.entry("totem.token"), corosync.timers.token
     if entry and entry.number and MIN_TOKEN_MS <= token < LOW_TOKEN_MS:

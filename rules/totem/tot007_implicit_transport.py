@@ -43,12 +43,12 @@ totem {
 from hadoctor.edit import prepend
 from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 MULTICAST_KEYS = ("mcastaddr", "broadcast", "ttl")
 
 
-@rule("TOT007", severity=Severity.INFO)
+@rule("TOT007", severity=Severity.INFO, finds=Condition.TRANSPORT_IMPLICIT)
 def implicit_transport(corosync: Corosync) -> Findings:
     totem = corosync.sections("totem")
     if not totem or not corosync.absent("totem.transport"):

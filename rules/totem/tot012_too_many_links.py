@@ -57,14 +57,14 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED, TO_KNET
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option
 
 REMOVE_LINKS_FIX = guided("remove the extra links")
 
 
-@rule("TOT012", severity=Severity.ERROR, covers=("TOT001",))
+@rule("TOT012", severity=Severity.ERROR, covers=Condition.TRANSPORT_DEPRECATED)
 def too_many_links(corosync: Corosync) -> Findings:
     is_v2 = corosync.target.before("3.0")
     # The highest link number is 1 for corosync 2, and 7 for knet.

@@ -55,10 +55,10 @@ nodelist {
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("TOT015", severity=Severity.INFO)
+@rule("TOT015", severity=Severity.INFO, finds=Condition.SINGLE_LINK)
 def single_link(corosync: Corosync) -> Findings:
     nodes = corosync.nodes
     if len(nodes) < 2 or not all(len(node.addresses) == 1 for node in nodes):

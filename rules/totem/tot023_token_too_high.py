@@ -40,12 +40,12 @@ totem {
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 HIGH_TOKEN_MS = 60_000
 
 
-@rule("TOT023", severity=Severity.INFO)
+@rule("TOT023", severity=Severity.INFO, finds=Condition.TOKEN_UNSUITABLE)
 def token_too_high(corosync: Corosync) -> Findings:
     entry, timers = corosync.entry("totem.token"), corosync.timers
     if entry and entry.number and entry.number > HIGH_TOKEN_MS and len(corosync.nodes) != 1:

@@ -15,9 +15,9 @@ from tests.diagnosis.test_cause import found, tree
 
 
 def test_the_diagnosis_names_no_rule():
-    """The modules that prepare bundles and pasted text know which rules those cannot answer."""
+    """The module that prepares bundles knows which rules those cannot answer."""
     modules = Path(hadoctor.diagnosis.__file__).parent.glob("*.py")
-    sources = (path for path in modules if path.stem not in ("bundles", "pasted"))
+    sources = (path for path in modules if path.stem != "bundles")
     assert [
         code for one in sources for code in re.findall(r"[A-Z]{2,}\d{3}", one.read_text())
     ] == []
@@ -26,14 +26,18 @@ def test_the_diagnosis_names_no_rule():
 def test_a_rule_shows_each_condition_that_can_be_seen():
     shown = Condition.NONE
     for file in rule_files():
-        shown |= rule_of(file.code).shows
+        shown |= rule_of(file.code).shows | rule_of(file.code).finds
     assert ~shown == UNOBSERVABLE & ~Condition.CUT_OFF
 
 
-def test_exceptions_name_existing_rules():
-    rules = [rule_of(file.code) for file in rule_files()]
-    named = {code for one in rules for code in (*one.explains, *one.clues)}
-    assert [code for code in named if not any(one.within((code,)) for one in rules)] == []
+def test_no_rule_names_another_by_its_code():
+    named = [
+        (one.code, selector)
+        for one in (rule_of(file.code) for file in rule_files())
+        for selector in (one.explains, one.covers, one.clues)
+        if not isinstance(selector, Condition) and set(selector) - {one.code}
+    ]
+    assert named == []
 
 
 MISSING, NO_QUORUM = found("RUN029", node("b"), *links(0)), found("RUN002", *links(0))

@@ -73,8 +73,9 @@ WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
 @rule(
     "PCM030",
     severity=Severity.ERROR,
+    finds=Condition.NODE_UNKNOWN,
     causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
-    explains=("FEN009",),
+    explains=Condition.NODE_UNFENCEABLE,
 )
 def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     by_name: dict[str, CibNode] = {}

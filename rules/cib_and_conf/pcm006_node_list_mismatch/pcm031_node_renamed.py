@@ -70,8 +70,9 @@ from . import comparable_node_lists
 @rule(
     "PCM031",
     severity=Severity.ERROR,
+    finds=Condition.NODE_UNKNOWN,
     causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
-    explains=("FEN009",),
+    explains=Condition.NODE_UNFENCEABLE,
 )
 def node_renamed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     node_lists = comparable_node_lists(corosync, pacemaker)

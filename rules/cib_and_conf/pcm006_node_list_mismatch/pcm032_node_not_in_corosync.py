@@ -76,8 +76,9 @@ from hadoctor.rule import Condition, Findings, rule
 @rule(
     "PCM032",
     severity=Severity.ERROR,
+    finds=Condition.NODE_UNKNOWN,
     causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
-    explains=("FEN009",),
+    explains=Condition.NODE_UNFENCEABLE,
 )
 def node_not_in_corosync(
     corosync: Corosync, pacemaker: Pacemaker, identity: Identity | Unknown

@@ -69,8 +69,9 @@ from . import comparable_node_lists
 @rule(
     "PCM033",
     severity=Severity.WARNING,
+    finds=Condition.NODE_NOT_IN_CIB,
     may_cause=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
-    explains=("FEN009",),
+    explains=Condition.NODE_UNFENCEABLE,
 )
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     node_lists = comparable_node_lists(corosync, pacemaker)

@@ -42,10 +42,10 @@ property stonith-enabled=true
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("CON017", severity=Severity.INFO)
+@rule("CON017", severity=Severity.INFO, finds=Condition.PING_UNRELIABLE)
 def single_ping_host(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return

@@ -43,7 +43,13 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 
-@rule("NET027", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
+@rule(
+    "NET027",
+    severity=Severity.ERROR,
+    finds=Condition.NO_ROUTE,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+)
 def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findings:
     for route in routes.routes:
         # `route.why` is the kernel's reason why there is no route; it is empty if there is one.

@@ -43,7 +43,13 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 
-@rule("NET028", severity=Severity.WARNING, when=When.NOW, may_cause=Condition.CUT_OFF)
+@rule(
+    "NET028",
+    severity=Severity.WARNING,
+    finds=Condition.NO_ROUTE,
+    when=When.NOW,
+    may_cause=Condition.CUT_OFF,
+)
 def wrong_interface(
     routes: Routes, sysctls: Sysctls | Unknown, running: RunningMap | Unknown
 ) -> Findings:

@@ -38,12 +38,12 @@ from hadoctor import thing
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import is_enabled_command
 
 
-@rule("SYS023", severity=Severity.WARNING)
+@rule("SYS023", severity=Severity.WARNING, finds=Condition.NOT_STARTED_AT_BOOT)
 def corosync_masked(services: Services) -> Findings:
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
     if corosync is None or not corosync.masked:

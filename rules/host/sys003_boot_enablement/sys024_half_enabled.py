@@ -37,12 +37,12 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import is_enabled_command
 
 
-@rule("SYS024", severity=Severity.WARNING)
+@rule("SYS024", severity=Severity.WARNING, finds=Condition.NOT_STARTED_AT_BOOT)
 def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
     if corosync is None or pacemaker is None:

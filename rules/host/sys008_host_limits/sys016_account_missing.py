@@ -45,7 +45,7 @@ from . import PACEMAKER_STATE_FOLDER
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
-    explains=("SYS017", "SYS019"),
+    explains=Condition.ACCESS_DENIED,
     advice="create them as Pacemaker's package does; for the commands: hadoctor diagnose --fix",
 )
 def account_missing(files: ClusterFiles) -> Findings:

@@ -48,6 +48,7 @@ LOG_FOLDER = "/var/log/pacemaker"
 @rule(
     "SYS017",
     severity=Severity.WARNING,
+    finds=Condition.ACCESS_DENIED,
     when=When.NOW,
     may_cause=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.RESOURCE_DOWN,
 )

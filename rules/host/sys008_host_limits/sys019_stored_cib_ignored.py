@@ -44,6 +44,7 @@ CIB_FILES = (f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml", f"{PACEMAKER_STATE_FOLDER}
 @rule(
     "SYS019",
     severity=Severity.ERROR,
+    finds=Condition.ACCESS_DENIED,
     when=When.NOW,
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.RESOURCE_DOWN,
 )

@@ -70,9 +70,14 @@ DISABLE_IPV6_SYSCTL = "net.ipv6.conf.all.disable_ipv6"
 @rule(
     "NET031",
     severity=Severity.ERROR,
+    finds=Condition.LINK_ADDRESS_MISSING,
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    explains=("RUN016", "NET019", "NET021", "NET102", "RES014"),
+    explains=Condition.LINK_ADDRESS_DEAD
+    | Condition.NO_ROUTE
+    | Condition.PEER_ADDRESS_HERE
+    | Condition.GATEWAY_SILENT
+    | Condition.SUBNET_MISSING,
 )
 def address_not_on_host(
     corosync: Corosync,

@@ -54,7 +54,12 @@ from . import format_address, this_node
     severity=Severity.ERROR,
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    explains=("RUN016", "NET019", "NET021", "NET102", "RES014", "TIM007"),
+    explains=Condition.LINK_ADDRESS_DEAD
+    | Condition.NO_ROUTE
+    | Condition.PEER_ADDRESS_HERE
+    | Condition.GATEWAY_SILENT
+    | Condition.SUBNET_MISSING
+    | Condition.CLOCK_UNSYNCHRONISED,
 )
 def link_interface_down(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names

@@ -55,7 +55,12 @@ from hadoctor.rule import Condition, Findings, rule
 from . import one_vote_fix, read_qdevice
 
 
-@rule("QUO023", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
+@rule(
+    "QUO023",
+    severity=Severity.ERROR,
+    causes=Condition.QDEVICE_LOST,
+    explains=Condition.QDEVICE_DOWN,
+)
 def ffsplit_device_votes(corosync: Corosync) -> Findings:
     qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.allows_start or qdevice.algorithm != "ffsplit":

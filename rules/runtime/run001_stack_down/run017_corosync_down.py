@@ -67,6 +67,7 @@ EXIT_CODES = {
 @rule(
     "RUN017",
     severity=Severity.ERROR,
+    finds=Condition.COROSYNC_STOPPED,
     layer="corosync",
     when=When.NOW,
     shows=Condition.COROSYNC_DOWN,

@@ -49,7 +49,7 @@ from . import (
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.PACEMAKER_DOWN,
-    explains=("RUN017",),
+    explains=Condition.COROSYNC_STOPPED,
 )
 def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
     stack = daemons.stack

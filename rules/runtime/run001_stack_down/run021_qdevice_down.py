@@ -82,6 +82,7 @@ from . import (
 @rule(
     "RUN021",
     severity=Severity.ERROR,
+    finds=Condition.QDEVICE_DOWN,
     layer="quorum",
     when=When.NOW,
     causes=Condition.QDEVICE_LOST | Condition.NO_QUORUM,

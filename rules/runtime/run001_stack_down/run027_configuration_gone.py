@@ -34,11 +34,13 @@ from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.services import CONF, Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
 
-@rule("RUN027", severity=Severity.ERROR, layer="corosync", when=When.NOW)
+@rule(
+    "RUN027", severity=Severity.ERROR, finds=Condition.CONF_MISSING, layer="corosync", when=When.NOW
+)
 def configuration_gone(
     stack: Stack, services: Services | Unknown, key: Authkey | Unknown
 ) -> Findings:

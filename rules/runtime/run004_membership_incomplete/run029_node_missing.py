@@ -60,10 +60,11 @@ from hadoctor.thing import links, node
 @rule(
     "RUN029",
     severity=Severity.ERROR,
+    finds=Condition.NODE_LOST,
     layer="corosync",
     when=When.NOW,
     shows=Condition.NODE_ABSENT,
-    explains=("RUN102",),
+    explains=Condition.SPLIT_BRAIN_POSSIBLE,
 )
 def node_missing(
     membership: Membership,

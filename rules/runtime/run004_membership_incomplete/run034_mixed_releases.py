@@ -36,7 +36,7 @@ During an upgrade.
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import crm_mon_evidence
 
@@ -44,6 +44,7 @@ from .._trouble import crm_mon_evidence
 @rule(
     "RUN034",
     severity=Severity.WARNING,
+    finds=Condition.MIXED_RELEASES,
     when=When.NOW,
     advice="upgrade the older nodes, one at a time",
 )

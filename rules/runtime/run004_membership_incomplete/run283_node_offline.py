@@ -40,7 +40,13 @@ from hadoctor.thing import node
 from .._trouble import crm_mon_evidence, unfenceable_nodes
 
 
-@rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
+@rule(
+    "RUN283",
+    severity=Severity.ERROR,
+    finds=Condition.NODE_LOST,
+    when=When.NOW,
+    shows=Condition.NODE_ABSENT,
+)
 def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
     # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
     # as offline.

@@ -54,6 +54,7 @@ from . import STATS, address_suffix
 @rule(
     "RUN073",
     severity=Severity.WARNING,
+    finds=Condition.LINK_LOST,
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN,

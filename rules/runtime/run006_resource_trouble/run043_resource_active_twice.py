@@ -43,6 +43,7 @@ from .._trouble import TroubleKind, find_troubles
 @rule(
     "RUN043",
     severity=Severity.ERROR,
+    finds=Condition.RUNS_TWICE,
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,

@@ -44,6 +44,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 @rule(
     "RUN051",
     severity=Severity.ERROR,
+    finds=Condition.DRBD_FAULTY,
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,

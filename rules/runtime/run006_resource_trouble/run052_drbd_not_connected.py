@@ -45,6 +45,7 @@ NOT_CONNECTED = ("Connecting", "WFConnection", "Timeout", "BrokenPipe")
 @rule(
     "RUN052",
     severity=Severity.WARNING,
+    finds=Condition.DRBD_FAULTY,
     layer="resources",
     when=When.NOW,
     shows=Condition.DIVERGING | Condition.RESOURCE_FAULTY,

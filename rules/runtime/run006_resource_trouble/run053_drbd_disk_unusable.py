@@ -50,6 +50,7 @@ complete."""
 @rule(
     "RUN053",
     severity=Severity.WARNING,
+    finds=Condition.DRBD_FAULTY,
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,

@@ -58,6 +58,7 @@ from ._standing_still import rate_stopped, why_command_fix
 @rule(
     "RUN104",
     severity=Severity.ERROR,
+    finds=Condition.NOT_PROMOTABLE,
     layer="resources",
     when=When.NOW,
     noted=True,

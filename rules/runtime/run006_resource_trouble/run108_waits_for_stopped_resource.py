@@ -58,6 +58,7 @@ from .._trouble import crm_mon_evidence
 @rule(
     "RUN108",
     severity=Severity.WARNING,
+    finds=Condition.WAITS_FOR_RESOURCE,
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,

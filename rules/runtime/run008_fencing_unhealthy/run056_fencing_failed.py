@@ -59,7 +59,7 @@ from . import (
     layer="fencing",
     when=When.NOW,
     shows=Condition.FENCING_FAILED,
-    explains=("RUN029", "RUN283", "CLU022"),
+    explains=Condition.NODE_LOST,
 )
 def fencing_failed(
     history: FenceHistory,

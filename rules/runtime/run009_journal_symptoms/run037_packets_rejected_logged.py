@@ -46,6 +46,7 @@ QUIET_SECONDS = 10.0
 @rule(
     "RUN037",
     severity=Severity.WARNING,
+    finds=Condition.FOREIGN_PACKETS,
     layer="corosync",
     when=When.PAST,
     shows=Condition.PACKETS_REJECTED,

@@ -35,14 +35,14 @@ from hadoctor.facts.node.host import Clock, TimeDaemon
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 WHY = (
     "the clocks drift apart: logs don't match, and failures and certificates expire at wrong times"
 )
 
 
-@rule("TIM005", severity=Severity.WARNING, when=When.STATE)
+@rule("TIM005", severity=Severity.WARNING, finds=Condition.TIME_SERVICE_OFF, when=When.STATE)
 def time_service_down(clock: Clock) -> Findings:
     if clock.running:
         return

@@ -32,10 +32,10 @@ from hadoctor.command import sh
 from hadoctor.facts.node.host import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("TIM006", severity=Severity.WARNING)
+@rule("TIM006", severity=Severity.WARNING, finds=Condition.TIME_SERVICE_OFF)
 def time_service_not_at_boot(clock: Clock) -> Findings:
     if not clock.running or any(daemon.enabled for daemon in clock.daemons):
         return

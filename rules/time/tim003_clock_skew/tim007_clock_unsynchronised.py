@@ -44,7 +44,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import Thing, interface
 
 SETTLE_SECONDS = 20.0
@@ -53,7 +53,7 @@ ANSWER_SECONDS = 10.0
 """The time within which at least one source answers. At the start, they are polled every 2 s."""
 
 
-@rule("TIM007", severity=Severity.WARNING, when=When.STATE)
+@rule("TIM007", severity=Severity.WARNING, finds=Condition.CLOCK_UNSYNCHRONISED, when=When.STATE)
 def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Findings:
     if not clock.running:
         return  # TIM005 reports that.

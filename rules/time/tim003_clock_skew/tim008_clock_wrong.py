@@ -37,7 +37,7 @@ In the first minutes after a reboot.
 from hadoctor.facts.node.host import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 TOLERATED_OFFSET = 0.5
 """The largest offset that is not reported, in seconds."""
@@ -48,6 +48,7 @@ ERROR_OFFSET = 5.0
 @rule(
     "TIM008",
     severity=Severity.WARNING,
+    finds=Condition.CLOCK_WRONG,
     when=When.STATE,
     advice="let the time service catch up; step the clock only while the cluster is stopped on this node",
 )
