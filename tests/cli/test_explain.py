@@ -4,8 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.report.explain import corosync_words, explain_text, pacemaker_words, suggest_word
-from hadoctor.report.explain.agents import words as agent_words
+from hadoctor.report.explain import (
+    agent_words,
+    corosync_words,
+    explain_text,
+    pacemaker_words,
+    suggest_word,
+)
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,7 @@ import fnmatch
 import pytest
 
 from hadoctor.model.pacemaker.agents import agent, names
-from hadoctor.report.explain import explain_text
-from hadoctor.report.explain.agents import description_entries, description_of
+from hadoctor.report.explain import description_entries, description_of, explain_text
 
 
 def known(name):

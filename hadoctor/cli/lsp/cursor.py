@@ -22,7 +22,7 @@ from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pcs.resources import ocf_agent
 from hadoctor.model.schema import Schema, schema_for
 from hadoctor.report import explain
-from hadoctor.report.explain import agents as explain_agents
+from hadoctor.report.explain import agent_pages, summarize_parameter
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.crm import parse as parse_crm
@@ -207,7 +207,7 @@ class Vocabulary(NamedTuple):
         """Returns the explanation of an option or parameter, or an empty string."""
         if self.agent and (parameter := self.agent.parameters.get(name)):
             what = "a deprecated parameter" if parameter.deprecated else "a parameter"
-            return f"{name}\n  {what} of {self.agent.name}\n  {explain_agents.summarize_parameter(parameter)}"
+            return f"{name}\n  {what} of {self.agent.name}\n  {summarize_parameter(parameter)}"
         option = self._option(name)
         place = option.place if option else self.place
         return "".join(explain.pacemaker_pages(f"{place.value}.{name}")) if place else ""
@@ -221,7 +221,7 @@ class Vocabulary(NamedTuple):
             declared.values(), key=lambda declaration: not declaration.required
         ):
             if not parameter.deprecated:
-                yield parameter.name, explain_agents.summarize_parameter(parameter)
+                yield parameter.name, summarize_parameter(parameter)
         names = options.names(self.place, self.release) if self.place else ()
         for option in filter(None, map(self._option, sorted(set(names) - set(declared)))):
             if not option.generated and not option.deprecated_for(self.release):
@@ -235,7 +235,7 @@ def agent_vocabulary(release: Target, agent: Agent | None, agent_class: str) -> 
 
 
 def agent_page(agent: Agent | None) -> str:
-    return "".join(explain_agents.pages(agent.original or agent.name)) if agent else ""
+    return "".join(agent_pages(agent.original or agent.name)) if agent else ""
 
 
 def offer_actions(slot: Slot, agent: Agent | None) -> Slot:

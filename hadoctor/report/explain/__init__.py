@@ -1,20 +1,36 @@
-"""Builds the help pages for options of corosync and Pacemaker. The module `agents` builds those for
-agents."""
+"""Builds the help pages for options of corosync and Pacemaker, and for agents."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+import textwrap
+from collections.abc import Iterator, Mapping
+from fnmatch import fnmatchcase
+from functools import cache
+from pathlib import Path
+from typing import Any, NamedTuple
 
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
+from hadoctor.model.pacemaker.agents import (
+    ALIASES,
+    Agent,
+    AgentAction,
+    Parameter,
+    Traits,
+    agent,
+    names,
+    releases,
+    traits,
+)
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS
 from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
 from hadoctor.model.reload import describe_needs
-from hadoctor.report.explain import agents
 from hadoctor.source import suggest
 from hadoctor.target import PACEMAKER_TARGETS, TARGETS, release_range
+from hadoctor.util.compat import tomllib
+from hadoctor.util.package_data import list_folder, read_text
 
 _MIN_PREFIX = 5
 """The minimum length of a prefix from which a word is suggested."""
@@ -23,7 +39,7 @@ _MIN_PREFIX = 5
 def explain_text(word: str) -> str:
     """Returns the pages for all meanings of the word, or an empty string if it is unknown."""
     word = word.strip()
-    pages = [*section_pages(word), *pacemaker_pages(word), *agents.pages(word)]
+    pages = [*section_pages(word), *pacemaker_pages(word), *agent_pages(word)]
     rows = find_corosync(word)
     if rows:
         pages.insert(0, corosync_text(rows))
@@ -32,7 +48,7 @@ def explain_text(word: str) -> str:
 
 def known_words() -> list[str]:
     """Returns all words that have a page."""
-    return [*corosync_words(), *pacemaker_words(), *agents.words()]
+    return [*corosync_words(), *pacemaker_words(), *agent_words()]
 
 
 def suggest_word(word: str) -> str | None:
@@ -151,8 +167,8 @@ def _describe_values(row: Option) -> str:
         return f"{words} ({other_values.get(row.refused_at, 'anything else silently means the default')})"
     bounds = row.kind.bounds
     if bounds is None:
-        names = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
-        return names.get(row.kind, "0..63 or a symbolic name" if row.kind is Kind.DSCP else "text")
+        labels = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
+        return labels.get(row.kind, "0..63 or a symbolic name" if row.kind is Kind.DSCP else "text")
     low = bounds[0] if row.low is None else row.low
     high = bounds[1] if row.high is None else row.high
     return f"a whole number {low}..{high}" + (f" in {row.unit}" if row.unit else "")
@@ -296,3 +312,153 @@ def _option_details(row: PacemakerOption) -> Iterator[str]:
 
 def _join_lines(lines: Iterator[str] | tuple[str, ...]) -> str:
     return "".join(line + "\n" for line in lines)
+
+
+# The page of an agent such as `ocf:heartbeat:IPaddr2`, `IPaddr2` or `fence_ipmilan`.
+
+_ACTIONS_FOR_TOOLS = ("meta-data", "metadata", "validate-all")
+"""The actions that only tools call, which the page leaves out."""
+_WIDTH = 92
+
+
+def agent_pages(word: str) -> Iterator[str]:
+    # A word with two colons is a full name already: `class:provider:type`.
+    for name in [word] if word.count(":") == 2 else _matches(word):
+        metadata = agent(*_split_name(name))
+        if metadata is not None:
+            yield "".join(line + "\n" for line in _page(metadata))
+
+
+def _matches(word: str) -> Iterator[str]:
+    """Yields the full names of the matching agents. Aliases are left out, as the page of the original lists
+    them."""
+    for name in names():
+        cls, _, type = _split_name(name)
+        if word in (type, f"{cls}:{type}") and name not in ALIASES:
+            yield name
+
+
+def _split_name(name: str) -> tuple[str, str, str]:
+    """Returns the class, provider and type of an agent name."""
+    cls, *provider, type = name.split(":")
+    return cls, "".join(provider), type
+
+
+def agent_words() -> Iterator[str]:
+    """Yields the agent names that have a page: types, then full names."""
+    known = list(names())
+    yield from dict.fromkeys(name.rpartition(":")[2] for name in known)
+    yield from known
+
+
+def _page(metadata: Agent) -> Iterator[str]:
+    original = metadata.original or metadata.name
+    description = description_of(original)
+    yield metadata.name
+    if description.summary:
+        yield f"  {description.summary}"
+    if metadata.is_presumed_copy:
+        yield f"  unknown provider: this page describes {original}, and a copy may differ"
+    elif metadata.original:
+        yield f"  the same agent as {original}"
+    yield from (
+        f"  also shipped as {alias}" for alias in ALIASES if ALIASES[alias] == metadata.name
+    )
+    yield from _requirements(traits(original))
+    if metadata.promotable:
+        yield "  can be promoted"
+    if metadata.migratable:
+        yield "  can move without a stop (allow-migrate)"
+    if metadata.unfencing:
+        yield "  turns nodes on before they may do anything (unfencing)"
+    parameters = [
+        parameter for parameter in metadata.parameters.values() if not parameter.deprecated
+    ]
+    if parameters:
+        yield "  parameters:"
+        width = max(len(parameter.name) for parameter in parameters)
+        for parameter in parameters:
+            yield f"    {parameter.name:{width}}  {summarize_parameter(parameter)}"
+            if meaning := description.of(parameter.name):
+                yield from (f"        {line}" for line in textwrap.wrap(meaning, _WIDTH))
+    old = [parameter.name for parameter in metadata.parameters.values() if parameter.deprecated]
+    if old:
+        yield f"  deprecated parameters: {', '.join(old)}"
+    actions = [action for action in metadata.actions if action.name not in _ACTIONS_FOR_TOOLS]
+    if actions:
+        yield "  actions, with the advised times:"
+        yield from (f"    {_format_action(action)}" for action in actions)
+    for release in releases(*_split_name(metadata.name)):
+        file = f" ({' '.join(release.source.split())})" if release.source else ""
+        yield f"  source: meta-data of {release.package}{file}"
+
+
+def _requirements(agent_traits: Traits) -> Iterator[str]:
+    if agent_traits.runs_as:
+        yield f"  must run as a {agent_traits.runs_as}"
+    for need in agent_traits.needs:
+        waived = f", or {need.waived_by} is set" if need.waived_by else ""
+        yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.values)}{waived}"
+    if agent_traits.monitor == "forbidden":
+        yield "  must not have a recurring monitor"
+
+
+def summarize_parameter(parameter: Parameter) -> str:
+    parts = [parameter.type or "text"]
+    if parameter.words:
+        parts = [" | ".join(parameter.words)]
+    if parameter.required:
+        parts.append("required")
+    if parameter.unique:
+        parts.append("unique")
+    if parameter.default:
+        parts.append("default " + parameter.default.replace("\n", " "))
+    if parameter.since:
+        parts.append(f"since {parameter.since}")
+    if parameter.obsoletes:
+        parts.append(f"once {parameter.obsoletes}")
+    return ", ".join(parts)
+
+
+def _format_action(action: AgentAction) -> str:
+    parts = [action.name]
+    for name in ("role", "interval", "timeout", "depth"):
+        value = getattr(action, name)
+        if value and not (name == "depth" and value == "0"):
+            parts.append(f"{name} {value}")
+    return " ".join(parts)
+
+
+# What agents and their parameters are for, in our own words, based on each agent's source.
+#
+# Each entry of the files in `descriptions/` has the `names` of agents, and a `summary`, `parameters` or both.
+# Names of agents and parameters may be shell patterns, and later entries override earlier ones. Patterns
+# apply only to agents that have a summary: in others, a parameter of the same name may mean something else.
+
+
+class AgentDescription(NamedTuple):
+    summary: str
+    parameters: Mapping[str, str]
+    """The description of each parameter, by its name or a shell pattern."""
+
+    def of(self, parameter: str) -> str:
+        """Returns the description of a parameter, or an empty string."""
+        texts = [text for name, text in self.parameters.items() if fnmatchcase(parameter, name)]
+        return texts[-1] if texts else ""
+
+
+def description_of(agent: str) -> AgentDescription:
+    """Returns the description of the agent with this full name. It is empty if the agent has none."""
+    summary, parameters = "", dict[str, str]()
+    for entry in description_entries():
+        if any(fnmatchcase(agent, name) for name in entry["names"]):
+            summary = entry.get("summary", summary)
+            parameters |= entry.get("parameters", {})
+    return AgentDescription(summary, parameters if summary else {})
+
+
+@cache
+def description_entries() -> tuple[Mapping[str, Any], ...]:
+    folder = Path(__file__).with_name("descriptions")
+    texts = (read_text(str(folder / n)) for n in list_folder(str(folder)) if n.endswith(".toml"))
+    return tuple(entry for text in texts for entry in tomllib.loads(text)["agents"])
