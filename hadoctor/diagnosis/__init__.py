@@ -8,5 +8,6 @@
 * `advice` rewrites the next step of a finding with what is known about the whole cluster.
 * `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
   nodes, which `compare` finds.
+* `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.
 * `good_day` compares nodes with facts that were saved while they were healthy.
 * `history/` reconstructs past incidents from the logs."""

@@ -15,10 +15,13 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, NodeText
 from hadoctor.collect.probe.gather import Probe
+from hadoctor.collect.probe.inventory import STANDARD_PATHS
 from hadoctor.collect.probe.node import all_probes
 from hadoctor.collect.snapshots import Roster, Snapshots
 from hadoctor.condition import Condition
+from hadoctor.diagnosis.correlation import Effect, effects_of_name
 from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.suspects import dependencies_of_cause
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.compared import COMPARISON_SPECS, ComparisonSpec, Field, Nature, SymptomTopic
@@ -589,8 +592,8 @@ def sort_by_relevance(
 MAX_NODES = 4
 """The maximum number of faulty nodes to compare, and of healthy nodes to compare each of them with."""
 MAX_HINTS = 6
-MAX_WITHOUT_TOPIC = 3
-"""Differences without a topic are only shown if there are at most this many."""
+_PACKAGES = "Inventory/packages"
+"""The collection of the installed packages."""
 
 
 class NodeComparer:
@@ -626,13 +629,15 @@ class NodeComparer:
                 if peers
                 else []
             )
-            relevant = _relevant_differences(
-                # A finding that shows no condition is a defect and not a symptom, so it is its own
-                # explanation.
-                differences,
-                profile,
-                explained=not causal_role(cause.finding).shows,
-            )
+            # A finding that shows no condition is a defect and not a symptom, so it is its own explanation.
+            explained = not causal_role(cause.finding).shows
+            depends_on = dependencies_of_cause(cause, [self._members[name].facts])
+            relevant = [
+                difference
+                for difference in differences
+                if profile.is_named_in(difference)
+                or (not explained and _is_read(difference, profile, depends_on))
+            ]
             for difference in relevant[:MAX_HINTS]:
                 if (key := frozenset(difference)) not in self._already_hinted:
                     self._already_hinted.add(key)
@@ -673,23 +678,18 @@ class NodeComparer:
         return [difference for difference in first if key(difference) in common]
 
 
-def _relevant_differences(
-    differences: Sequence[ItemDifference], profile: SymptomProfile, *, explained: bool
-) -> list[ItemDifference]:
-    """Returns the differences that are worth a hint. If the problem is already `explained`, only those that
-    name its subject are."""
-    if explained:
-        return [difference for difference in differences if profile.is_named_in(difference)]
-    few_without_topic = (
-        sum(not difference.item.topic for difference in differences) <= MAX_WITHOUT_TOPIC
-    )
-    return [
-        difference
-        for difference in differences
-        if profile.is_named_in(difference)
-        or profile.has_topic_of(difference)
-        or (few_without_topic and not difference.item.topic)
-    ]
+def _is_read(difference: ItemDifference, profile: SymptomProfile, depends_on: Effect) -> bool:
+    """Returns whether the failing part reads an item that its finding does not name."""
+    item = difference.item
+    if item.collection == _PACKAGES:
+        return bool(effects_of_name(item.label.rpartition(" ")[2]) & depends_on)
+    # A path counts if the cluster's own software uses it, but not if only another resource does.
+    path = re.match(r"(?:mount )?(/[^\s,]*)", item.label)
+    if path and path[1] not in STANDARD_PATHS:
+        return bool(effects_of_name(path[1]) & depends_on)
+    if SymptomTopic.NETWORK in item.topic and SymptomTopic.DAEMONS not in item.topic:
+        return profile.has_topic_of(difference) and bool(depends_on & Effect.CONNECTIVITY)
+    return profile.has_topic_of(difference) and bool(depends_on & ~Effect.CIB)
 
 
 def _describe_difference(difference: ItemDifference, node: str, peers: str) -> str:

@@ -1,11 +1,11 @@
-"""Selects the recent changes that may have caused a problem. In most cases only the timing links them to
-it.
+"""Selects the recent changes that may have caused a problem: those that touch what the failing part
+depends on (see `correlation`), and came shortly before its onset.
 
 The onset of a problem is the time of its first sign in the logs."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import reduce
 from operator import or_
 from typing import NamedTuple
@@ -13,10 +13,20 @@ from typing import NamedTuple
 from hadoctor import thing
 from hadoctor.collect.snapshots import Member, Roster, Snapshots
 from hadoctor.condition import Condition
+from hadoctor.diagnosis.correlation import (
+    COMMAND_DELAY,
+    LINK_CONDITIONS,
+    MEMBERSHIP_CONDITIONS,
+    Effect,
+    dependencies,
+    effects_of_change,
+    effects_of_command,
+    is_modifying_command,
+)
 from hadoctor.diagnosis.graph import PEER_SYMPTOMS, causal_role
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, modifies_cluster
-from hadoctor.diagnosis.history.nodes.suspects import may_cut_network
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR
 from hadoctor.engine import Cause
+from hadoctor.facts import Facts
 from hadoctor.facts.node.changes import (
     Change,
     Changes,
@@ -31,45 +41,35 @@ from hadoctor.facts.node.services import CONF
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Hint, HintKind
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 
 MAX_HINTS = 3
 EXPLAINED_WINDOW = 120.0
-"""Seconds before the onset in which a change counts if a rule already explains the problem."""
+"""Seconds before the onset in which a change counts if a rule already explains the problem, or if the
+change would have disturbed the daemons at once."""
 UNEXPLAINED_WINDOW = 900.0
-"""Seconds before the onset in which a change counts if no rule explains the problem."""
+"""Seconds before the onset in which a change counts otherwise."""
 CIB_WRITE_DELAY = 3.0
 """Seconds by which a change of the CIB may seem to follow its effect, because it is written to disk
 afterwards."""
 DETECTION_SPREAD = 5.0
 """Seconds within which all nodes notice the loss of a node."""
-SAME_OBJECT, SAME_TOPIC, UNRELATED = range(3)
-"""How well a change matches a problem, the best first: it affects the same file, resource or option; it has
-the same topic; or only the timing fits."""
-_RING_CONDITIONS = (
-    Condition.NO_RING
-    | Condition.NODE_ABSENT
-    | Condition.NO_QUORUM
-    | Condition.PACKETS_REJECTED
-    | Condition.NODE_UNCLEAN
-)
-_LINK_CONDITIONS = (
-    Condition.LINK_DOWN
-    | Condition.PACKETS_LOST
-    | Condition.LARGE_PACKETS_LOST
-    | Condition.RING_UNSTABLE
-)
-_COROSYNC_CONDITIONS = (
-    _RING_CONDITIONS
-    | _LINK_CONDITIONS
+SAME_OBJECT, DEPENDENCY = range(2)
+"""How well a change matches a problem, the best first: it affects the same file, resource or option, or
+something that the failing part depends on."""
+_DAEMON_CONDITIONS = (
+    MEMBERSHIP_CONDITIONS
+    | LINK_CONDITIONS
     | Condition.COROSYNC_DOWN
     | Condition.COROSYNC_SILENT
     | Condition.QDEVICE_LOST
+    | Condition.PACEMAKER_DOWN
 )
 _CONDITIONS_BY_TROUBLE = {
     ProblemKind.COROSYNC: Condition.COROSYNC_DOWN,
-    ProblemKind.NODE: _RING_CONDITIONS,
-    ProblemKind.LINK: _RING_CONDITIONS | _LINK_CONDITIONS,
+    ProblemKind.NODE: MEMBERSHIP_CONDITIONS,
+    ProblemKind.LINK: MEMBERSHIP_CONDITIONS | LINK_CONDITIONS,
     ProblemKind.PACEMAKER: Condition.PACEMAKER_DOWN,
 }
 """For each kind of trouble in the logs, the conditions whose onset it can mark."""
@@ -95,6 +95,7 @@ class _Problem(NamedTuple):
     """What is needed of a cause to match changes against it."""
 
     shows: Condition
+    depends_on: Effect
     about: frozenset[thing.Thing]
     """The files, resources, options and other things that the findings are about."""
     explained: bool
@@ -109,7 +110,7 @@ class _SuspectChange(NamedTuple):
     """A change that may have caused a problem."""
 
     rank: int
-    """SAME_OBJECT, SAME_TOPIC or UNRELATED."""
+    """SAME_OBJECT or DEPENDENCY."""
     age: float
     """Seconds from the moment when the change took effect to the onset."""
     node: _NodeChanges
@@ -159,6 +160,7 @@ class SuspectFinder:
 
     def __init__(self, snapshots: Snapshots) -> None:
         self._alone = snapshots.alone
+        self._members = snapshots.members
         self._roster = Roster(snapshots.members)
         self._nodes = list(_nodes_with_changes(snapshots.members))
         self._already_hinted: set[Hashable] = set()
@@ -178,7 +180,7 @@ class SuspectFinder:
                 suspect for suspect in suspects if suspect.change.sort is not NodeChangeKind.BOOT
             ]
         best: dict[Hashable, _SuspectChange] = {}
-        for suspect in [suspect for suspect in suspects if suspect.rank < UNRELATED] or suspects:
+        for suspect in suspects:
             best.setdefault(suspect.key, suspect)
         new = [key for key in list(best)[:MAX_HINTS] if key not in self._already_hinted]
         self._already_hinted.update(new)
@@ -230,7 +232,12 @@ class SuspectFinder:
         # defect on one of several examined nodes.
         anywhere = shows & PEER_SYMPTOMS and (self._alone or root.shows or root.compares)
         return _Problem(
-            shows, frozenset(about), explained, cause.finding.on, frozenset() if anywhere else nodes
+            shows,
+            dependencies_of_cause(cause, (member.facts for member in self._members)),
+            frozenset(about),
+            explained,
+            cause.finding.on,
+            frozenset() if anywhere else nodes,
         )
 
     def _is_among(self, name: str, nodes: Sequence[str]) -> bool:
@@ -259,6 +266,25 @@ class SuspectFinder:
                 text = f"{node.name} failed to rejoin" if rejoins else blamed[0].text
                 onset = onset._replace(text=text)
             yield node, onset
+
+
+def dependencies_of_cause(cause: Cause, nodes: Iterable[Facts]) -> Effect:
+    """Returns the effects that can bring about a cause, given the facts of the examined nodes."""
+    root = causal_role(cause.finding)
+    # A defect such as a blocked port shows no condition itself, so its consequences say what is failing.
+    conditions = root.shows or reduce(
+        or_, (causal_role(reported).shows for reported in cause.findings), root.causes
+    )
+    models = (facts.get(Pacemaker) for facts in nodes)
+    model = next((model for model in models if isinstance(model, Pacemaker)), None)
+    primitives = [
+        primitive
+        for component in cause.finding.finding.about
+        if model and component.kind is thing.ThingKind.RESOURCE
+        for resource in model.named(component.name)
+        for primitive in resource.primitives()
+    ]
+    return dependencies(conditions, primitives)
 
 
 def _nodes_with_changes(members: Sequence[Member]) -> Iterator[_NodeChanges]:
@@ -372,56 +398,39 @@ def _is_proven_harmless(change: Change, proven_before: float, problem: _Problem)
 
 def _is_cluster_wide(change: Change) -> bool:
     return change.sort is NodeChangeKind.CIB or (
-        change.sort is NodeChangeKind.COMMAND and modifies_cluster(change.name)
+        change.sort is NodeChangeKind.COMMAND and Effect.CIB in effects_of_command(change.name)
     )
 
 
 def _match_rank(change: Change, age: float, problem: _Problem, *, dated: bool) -> int | None:
-    """Returns how closely a change matches a problem, or None if it is too far off in time or topic.
+    """Returns how closely a change matches a problem, or None if it is too far off in time or unrelated.
     `dated` is true if the onset of the problem is known."""
-    is_corosync_problem = bool(problem.shows & _COROSYNC_CONDITIONS)
-    is_resource_change = change.sort is NodeChangeKind.CIB or (
-        change.concerns_resource and change.topic is ChangeTopic.OTHER
-    )
-    if is_resource_change and problem.shows & (_COROSYNC_CONDITIONS | Condition.PACEMAKER_DOWN):
+    effects = effects_of_change(change)
+    # Corosync and Pacemaker's daemons run whatever the resources do.
+    is_resource_change = effects is Effect.CIB or (change.concerns_resource and not effects)
+    if is_resource_change and problem.shows & _DAEMON_CONDITIONS:
         return None
     # A changed file or package may only take effect at a much later start. Other changes take effect at
     # once.
     any_age = change.sort in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE) or not dated
     if problem.about.intersection(change.about) and (any_age or age < UNEXPLAINED_WINDOW):
         return SAME_OBJECT
-    if problem.explained and not dated:
+    if (problem.explained and not dated) or not effects & problem.depends_on:
         return None
-    unrelated = (
-        (ChangeTopic.OTHER, ChangeTopic.STORAGE)
-        if is_corosync_problem
-        else (ChangeTopic.OTHER, ChangeTopic.COROSYNC)
-    )
-    if change.topic not in unrelated:
-        return (
-            SAME_TOPIC
-            if age < (EXPLAINED_WINDOW if problem.explained else UNEXPLAINED_WINDOW)
-            else None
-        )
-    return UNRELATED if dated and not problem.explained and age < EXPLAINED_WINDOW else None
+    # Corosync feels a command or a restart at once, whereas a resource may only fail at its next start.
+    at_once = not any_age and problem.shows & _DAEMON_CONDITIONS
+    window = EXPLAINED_WINDOW if problem.explained or at_once else UNEXPLAINED_WINDOW
+    return DEPENDENCY if age < window else None
 
 
 # Grouping the changes on a node that belong together: a command, the edit that it made, and the restart
 # that put the edit into effect.
 
-COMMAND_DELAY = 15.0
-"""The maximum seconds from a command to its effect."""
 EDITOR_DELAY = 1800.0
 """The maximum seconds from the start of an editor to the saving of the file."""
 BULK_FILES, BULK_SECONDS = 10, 60.0
 """This many files that changed within this many seconds are assumed to come from an installation."""
 _TARGET_ROLE = thing.option("target-role")
-_MODIFYING_WORDS = {
-    *"start stop restart reload kill mask disable isolate rm mv cp ln chmod chown chgrp chattr"
-    " truncate pkill killall reboot shutdown poweroff halt umount setenforce modprobe set-time"
-    " set-hostname makestep usermod userdel groupmod groupdel lvchange vgchange lvremove vgremove"
-    " -w -R -H".split()
-}
 
 
 def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | None]]:
@@ -459,7 +468,7 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
     yield from (
         (command, None)
         for command in commands
-        if command not in joined and _is_modifying_command(command.name)
+        if command not in joined and is_modifying_command(command.name)
     )
 
 
@@ -511,14 +520,5 @@ def _made_change(command: Change, change: Change) -> bool:
     if change.sort is NodeChangeKind.FILE:
         return -1 < delay < EDITOR_DELAY and change.name in words
     if change.sort is NodeChangeKind.CIB:
-        return -1 < delay < COMMAND_DELAY and modifies_cluster(command.name)
+        return -1 < delay < COMMAND_DELAY and Effect.CIB in effects_of_command(command.name)
     return -1 < delay < COMMAND_DELAY and bool({change.name, f"{change.name}.service"} & set(words))
-
-
-def _is_modifying_command(line: str) -> bool:
-    """Returns whether a command line may change the cluster, the network or the host."""
-    return (
-        modifies_cluster(line)
-        or may_cut_network(line)
-        or bool(_MODIFYING_WORDS & set(line.split()))
-    )

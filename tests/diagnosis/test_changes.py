@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
@@ -105,6 +107,32 @@ def test_the_file_of_a_resource_comes_before_closer_changes():
     first, second = leads(FAILED, edit("/etc/db.conf", 90_000, "db"), edit("/etc/hosts", 5))
     assert first == "/etc/db.conf was edited 25 h before 'db' failed"
     assert second.startswith("/etc/hosts")
+
+
+@pytest.mark.parametrize(
+    ("cause", "path", "shown"),
+    [
+        (MISSING, "/etc/hosts", True),
+        (MISSING, "/etc/corosync/authkey", True),
+        (MISSING, "/etc/corosync/qnetd/nssdb/cert9.db", False),
+        (MISSING, "/etc/corosync/qdevice/net/nssdb/cert9.db", False),
+        (MISSING, "/etc/passwd", False),
+        (MISSING, "/etc/chrony/chrony.conf", False),
+        (MISSING, "/etc/perl/Config.pm", False),
+        (FAILED, "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs", True),
+        (FAILED, "/etc/corosync/corosync.conf", False),
+        (FAILED, "/etc/perl/Config.pm", False),
+        (Cause(found("RUN282")), "/etc/nftables.conf", False),
+    ],
+)
+def test_only_files_that_the_failing_part_reads(cause, path, shown):
+    assert bool(leads(cause, edit(path, 5))) is shown
+
+
+def test_a_new_account_is_no_suspect():
+    accounts = edit("/etc/passwd", 5)
+    assert leads(FAILED, accounts._replace(details=("- postgres:x:104",)))
+    assert not leads(FAILED, accounts._replace(details=("+ backup:x:900",)))
 
 
 def test_without_an_onset_nothing_is_said_to_be_before_it():

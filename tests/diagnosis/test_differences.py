@@ -82,10 +82,27 @@ def test_own_addresses_are_no_difference():
     ]
 
 
-@pytest.mark.parametrize(("count", "shown"), [(1, 1), (30, 0)])
-def test_many_other_packages_say_nothing(count, shown):
-    old, new = ({f"p{n}": version for n in range(count)} for version in "12")
-    assert len(leads(with_inventory("cut-off", "packages", n1=old, n2=old, n3=new))) == shown
+@pytest.mark.parametrize(
+    ("package", "shown"),
+    [
+        ("libknet1", True),
+        ("nftables", True),
+        ("hadoctor", False),
+        ("perl", False),
+        ("corosync-qnetd", False),
+        ("resource-agents", False),
+    ],
+)
+def test_only_packages_that_the_failing_part_uses(package, shown):
+    old, new = ({package: version} for version in "12")
+    found = leads(with_inventory("cut-off", "packages", n1=old, n2=old, n3=new))
+    assert found == [f"package {package}: 2 on n3, but 1 on n1 and n2"] * shown
+
+
+@pytest.mark.parametrize(("point", "shown"), [("/dev/shm", 1), ("/mnt/backup", 0)])
+def test_only_mounts_that_the_failing_part_uses(point, shown):
+    nodes = with_inventory("cut-off", "mounts", n1={}, n2={}, n3={point: "tmpfs, ro"})
+    assert len(leads(nodes)) == shown
 
 
 def test_a_node_against_its_saved_facts():

@@ -230,19 +230,6 @@ def _merge_copies(first: Event, second: Event) -> Event:
 
 # The commands that people ran with sudo.
 
-_SHELLS = ("pcs", "crm")
-"""The configuration shells, whose subcommand tells whether they change anything."""
-_PACEMAKER_TOOLS = (
-    "cibadmin booth attrd_updater crm_resource crm_attribute crm_standby crm_ticket crm_shadow"
-)
-_MODIFYING_WORDS = (
-    "move ban migrate relocate clear unmigrate unmove update set unset create delete remove add"
-    " disable enable stop start restart standby unstandby online cleanup refresh edit load cib-push"
-    " prefers avoids meta param promote demote manage ready maintenance unmaintenance grant revoke"
-    " primitive group ungroup clone colocation order location property rsc_defaults"
-)
-_READ_ONLY_WORDS = "status list --help --version --query -Q -G --locate -W --list -L --why --wait"
-
 
 class SudoCommand(NamedTuple):
     """A command that a person ran with sudo."""
@@ -263,18 +250,6 @@ class SudoCommand(NamedTuple):
     def step(self) -> Step:
         text = f"{self.user} ran: {self.text}"
         return Step(self.time, self.node, "command", text, (self.line,), decisive=True)
-
-
-def modifies_cluster(command: str) -> bool:
-    """Returns whether a command line may change the CIB or a node attribute."""
-    tool, words = command.partition(" ")[0], set(command.replace("=", " ").split())
-    if tool in _SHELLS:
-        return bool(words & set(_MODIFYING_WORDS.split())) and not words & {
-            "show",
-            "config",
-            "help",
-        }
-    return tool in _PACEMAKER_TOOLS.split() and not words & set(_READ_ONLY_WORDS.split())
 
 
 def sudo_commands(logs: Sequence[NodeLog]) -> list[SudoCommand]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import ceil
 
+from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
 from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
 from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absences import DEATH_KINDS, STOP_KINDS
@@ -41,10 +42,10 @@ def explain_crash(case: AbsenceCase) -> AbsenceCause | None:
             Trigger.CRASHED, text, panic.time, steps, (), advice, down_at=panic.time
         )
     since, until = (
-        case.onset - suspects.COMMAND_WINDOW,
+        case.onset - COMMAND_DELAY,
         min(case.onset + SAME_CHANGE_WINDOW, case.log_end),
     )
-    if command := suspects.last_command(index, suspects.is_reset_command, since, until, node):
+    if command := last_command(index.commands(since, until), Effect.RESETS_HOST, node):
         text = f"{case.subject} went down, just after {command.user} ran '{command.text}'"
         return AbsenceCause(
             Trigger.COMMAND, text, command.time, (command.step(),), down_at=case.onset
@@ -229,10 +230,7 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
 
 def _log_ends_with(case: AbsenceCase, event: NodeEvent) -> bool:
     """Returns whether the node's log ends soon after `event`, and the node then restarts."""
-    return (
-        bool(case.restart)
-        and (last_line_time(case) or event.time) - event.time < suspects.COMMAND_WINDOW
-    )
+    return bool(case.restart) and (last_line_time(case) or event.time) - event.time < COMMAND_DELAY
 
 
 def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
@@ -266,7 +264,7 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
     if case.split or not case.restart:
         return None
     since, until = (
-        case.onset - suspects.COMMAND_WINDOW,
+        case.onset - COMMAND_DELAY,
         min(case.onset + ROUNDING_ERROR, case.log_end),
     )
     # Trouble before the last new ring had been resolved by then, so the search begins just after that ring.
@@ -468,9 +466,9 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     steps = [
         beginning.step("began to shut down" if host_stop else f"{software} began to stop", node)
     ]
-    since, until = first.time - 2 * suspects.COMMAND_WINDOW, first.time + ROUNDING_ERROR
+    since, until = first.time - 2 * COMMAND_DELAY, first.time + ROUNDING_ERROR
     unknown: tuple[str, ...] = ()
-    if command := suspects.last_command(index, suspects.stop_command_matcher(node), since, until):
+    if command := last_command(index.commands(since, until), Effect.STOPS_NODE, node):
         text += f", after {command.user} ran '{command.text}'"
         steps.append(command.step())
     elif key := index.first("power-key", on=node, since=since, until=until):
@@ -495,7 +493,7 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
     earliest."""
     daemon, signal = death.get("daemon") or "corosync", death.get("signal")
     daemon = "pacemakerd" if daemon == "pacemaker" else daemon
-    node, since = case.node, first.time - suspects.COMMAND_WINDOW
+    node, since = case.node, first.time - COMMAND_DELAY
     unknown, advice = f"why {daemon} ended", f"read what {daemon} logged last on {node}"
     if death.kind == "out-of-memory":
         how, unknown = "was killed by the kernel, which was out of memory", ""
@@ -526,8 +524,8 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
         how = "exited with an error" if death.get("status") else "ended unexpectedly"
     steps = [death.step(f"{daemon} {how}", decisive=True)]
     text = f"{daemon} {case.where} {how}"
-    if command := suspects.last_command(
-        case.events, suspects.is_kill_command, since, first.time + 1, node
+    if command := last_command(
+        case.events.commands(since, first.time + 1), Effect.KILLS_DAEMON, node
     ):
         text, unknown, advice = f"{text}, after {command.user} ran '{command.text}'", "", ""
         steps.append(command.step())

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
+from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
 from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
 from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absences import (
@@ -379,9 +380,9 @@ def _describe_request(case: AbsenceCase, time: float, text: str) -> AbsenceCause
     """Describes an explicit request for fencing. `text` is used unless the sudo command behind it is
     found."""
     requester = case.fencing.requester if case.fencing.client else ""
-    since = min(time, case.onset) - suspects.COMMAND_WINDOW
-    if command := suspects.last_command(
-        case.events, suspects.is_fence_command, since, time + 1, requester
+    since = min(time, case.onset) - COMMAND_DELAY
+    if command := last_command(
+        case.events.commands(since, time + 1), Effect.FENCES_NODE, requester
     ):
         text = f"{command.user} ran '{command.text}' on {command.node}"
         return AbsenceCause(Trigger.COMMAND, text, command.time, (command.step(),))

@@ -8,10 +8,11 @@ The kinds of events, such as "nic-down", are defined in facts/logs/messages/."""
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import accumulate
 from typing import NamedTuple
 
+from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, effects_of_command, last_command
 from hadoctor.diagnosis.history.incident import Incident, NodeEvent, Step, SudoCommand, Trigger
 from hadoctor.diagnosis.history.nodes.absences import FLAPPING_WINDOW, START_KINDS
 from hadoctor.diagnosis.history.nodes.splits import (
@@ -24,48 +25,10 @@ from hadoctor.diagnosis.history.nodes.splits import (
 )
 from hadoctor.phrase import listed
 
-COMMAND_WINDOW = 15.0
-"""The maximum seconds from a command to its effect."""
 OVERLOAD_WINDOW = 120.0
 """Seconds before a loss in which signs of overload count."""
-_FIREWALL_TOOLS = {
-    "nft",
-    "iptables",
-    "ip6tables",
-    "iptables-nft",
-    "iptables-legacy",
-    "ufw",
-    "firewall-cmd",
-}
-_FIREWALL_CHANGE_WORDS = {
-    "-A",
-    "-I",
-    "-P",
-    "-f",
-    "add",
-    "insert",
-    "enable",
-    "reload",
-    "deny",
-    "--reload",
-}
-_NETWORK_TOOLS = {"ip", "tc", "nmcli", "netplan", "ifconfig", "networkctl"}
-_NETWORK_CHANGE_WORDS = {
-    "down",
-    "del",
-    "delete",
-    "flush",
-    "add",
-    "replace",
-    "set",
-    "apply",
-    "disconnect",
-}
 _GUEST_INTERFACES = ("veth", "tap", "vnet", "fwbr", "fwln", "fwpr", "docker")
 """The prefixes of interfaces that come and go with virtual machines and containers."""
-_CLUSTER_DAEMONS = ("corosync", "pacemaker", "sbd")
-_POWER_COMMANDS = {"reboot", "shutdown", "poweroff", "halt"}
-_UPGRADE_TOOLS = {"apt", "apt-get", "dpkg", "dnf", "yum", "zypper", "needrestart"}
 
 
 class NetworkSuspect(NamedTuple):
@@ -84,17 +47,14 @@ def find_network_suspect(
     """Returns what probably caused a network failure between `onset` and `noticed`, or None.
 
     `nodes` are the nodes whose own connection may have failed."""
-    since = onset - COMMAND_WINDOW
+    since = onset - COMMAND_DELAY
     units = index.find("network-unit", since=since, until=noticed)
     unit = next((unit for unit in reversed(units) if unit.node in nodes), None)
     if unit:
         return _unit_suspect(index, unit)
-    if command := last_command(
-        index, lambda command: may_cut_network(command.text), since, noticed
-    ):
-        return _command_suspect(
-            command, _firewall_advice(command.node) if command.tool in _FIREWALL_TOOLS else ""
-        )
+    if command := last_command(index.commands(since, noticed), Effect.CONNECTIVITY):
+        is_firewall = Effect.FIREWALL in effects_of_command(command.text)
+        return _command_suspect(command, _firewall_advice(command.node) if is_firewall else "")
     downs = index.find("nic-down", since=onset - 5, until=noticed)
     downs = [down for down in downs if not down.get("interface").startswith(_GUEST_INTERFACES)]
     if down := next((down for down in downs if down.node in nodes), None):
@@ -126,77 +86,6 @@ def overload_steps(index: EventIndex, node: str, onset: float, until: float) -> 
     return list(by_kind.values())
 
 
-def last_command(
-    index: EventIndex,
-    matches: Callable[[SudoCommand], bool],
-    since: float,
-    until: float,
-    on: str = "",
-) -> SudoCommand | None:
-    """Returns the last sudo command in this period that `matches` accepts. `on` limits the search to one
-    node."""
-    commands = reversed(index.commands(since, until))
-    return next(
-        (command for command in commands if on in ("", command.node) and matches(command)), None
-    )
-
-
-def stop_command_matcher(node: str) -> Callable[[SudoCommand], bool]:
-    """Returns a test for commands that stop or restart `node`, or its cluster software."""
-
-    def matches(command: SudoCommand) -> bool:
-        words = command.text.split()
-        stop_words = {"stop", "restart"} & set(words)
-        if command.tool in ("pcs", "crm") and "cluster" in words and stop_words:
-            # The nodes follow the first three words, as in `pcs cluster stop node1`.
-            named_nodes = [word for word in words[3:] if not word.startswith("-")]
-            return "--all" in words or node in (named_nodes or [command.node])
-        # Otherwise the command must run on the node: a reboot or shutdown (also through systemctl), a
-        # package upgrade, which may restart the daemons, `corosync-cfgtool -H`, which stops corosync, or a
-        # stop of a daemon.
-        return command.node == node and bool(
-            _POWER_COMMANDS & {command.tool, *words[1:2]}
-            or command.tool in (*_UPGRADE_TOOLS, "corosync-cfgtool" if "-H" in words else "")
-            or (stop_words and any(word.startswith(_CLUSTER_DAEMONS) for word in words))
-        )
-
-    return matches
-
-
-def is_fence_command(command: SudoCommand) -> bool:
-    """Returns whether a command requests fencing: directly, or by setting the node attribute
-    `terminate`."""
-    words = set(command.text.split())
-    if command.tool == "stonith_admin":
-        return any(word.startswith(("-B", "-F", "--reboot", "--fence")) for word in words)
-    return (command.tool in ("pcs", "crm") and "fence" in words) or "terminate" in words
-
-
-def is_kill_command(command: SudoCommand) -> bool:
-    """Returns whether a command kills a cluster daemon."""
-    words = command.text.split()
-    named = any(word.startswith(_CLUSTER_DAEMONS) for word in words)
-    return named and (command.tool in ("pkill", "killall") or "kill" in words[:2])
-
-
-def is_reset_command(command: SudoCommand) -> bool:
-    """Returns whether a command resets the host without an orderly shutdown."""
-    words = set(command.text.split())
-    return "sysrq-trigger" in command.text or bool(
-        _POWER_COMMANDS & words and {"-f", "-ff"} & words
-    )
-
-
-def may_cut_network(command: str) -> bool:
-    """Returns whether a command line may cut a node off from the network."""
-    tool, words = command.partition(" ")[0], set(command.split())
-    return bool(
-        tool in ("ifdown", "ifreload", "iptables-restore")
-        or (tool in _FIREWALL_TOOLS and words & _FIREWALL_CHANGE_WORDS)
-        or (tool in _NETWORK_TOOLS and words & _NETWORK_CHANGE_WORDS)
-    )
-
-
 def _command_suspect(command: SudoCommand, advice: str) -> NetworkSuspect:
     text = f"{command.user} ran '{command.text}' on {command.node}"
     return NetworkSuspect(command.node, text, (command.step(),), advice)
@@ -215,9 +104,8 @@ def _unit_suspect(index: EventIndex, event: NodeEvent) -> NetworkSuspect:
     advice = f"use maintenance mode before changing the network of {event.node}"
     advice = _firewall_advice(event.node) if event.get("firewall") else advice
     step = event.step(f"{unit} was {verb}", decisive=True)
-    command = last_command(
-        index, lambda candidate: name in candidate.text, event.time - 5, event.time + 1, event.node
-    )
+    recent = reversed(index.commands(event.time - 5, event.time + 1))
+    command = next((ran for ran in recent if ran.node == event.node and name in ran.text), None)
     if command:
         text = f"{command.user} {verb} {unit} on {event.node}"
         return NetworkSuspect(event.node, text, (command.step(),), advice)

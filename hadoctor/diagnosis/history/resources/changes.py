@@ -15,12 +15,12 @@ from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.diagnosis.correlation import Effect, effects_of_command
 from hadoctor.diagnosis.history.incident import (
     ROUNDING_ERROR,
     NodeEvent,
     SudoCommand,
     merge_events,
-    modifies_cluster,
 )
 from hadoctor.diagnosis.history.resources.operations import SchedulerAction
 from hadoctor.facts.logs.events import NodeLog
@@ -128,7 +128,9 @@ class ChangeIndex:
     """All changes in the logs, each with the sudo command that made it, if known."""
 
     def __init__(self, logs: Sequence[NodeLog], commands: Sequence[SudoCommand]) -> None:
-        self._commands = [command for command in commands if modifies_cluster(command.text)]
+        self._commands = [
+            command for command in commands if Effect.CIB in effects_of_command(command.text)
+        ]
         changes = []
         first_change_at: dict[SudoCommand, float] = {}
         for change in _deduplicate([*configuration_changes(logs), *_other_changes(logs)]):

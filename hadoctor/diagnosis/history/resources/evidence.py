@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
+from hadoctor.diagnosis.correlation import Effect, last_command
 from hadoctor.diagnosis.history.incident import (
     ROUNDING_ERROR,
     NodeEvent,
@@ -31,10 +32,6 @@ _AGENT_KINDS = ("agent-logged", "agent-error")
 _HOST_KINDS = ("oom-kill", "unit-died", "nic-down")
 _AGENT_LOG_DELAY = 0.05
 """Seconds that an agent's message may take to reach the log."""
-_KILL_TOOLS = ("kill", "pkill", "killall", "umount", "ifdown")
-_MANAGEMENT_TOOLS = {"systemctl", "service", "ip", "nmcli", "docker", "podman", "virsh", "drbdadm"}
-_MANAGEMENT_TOOLS |= {"pg_ctl", "pg_ctlcluster", "mysqladmin", "apachectl"}
-_STOP_WORDS = {"stop", "kill", "restart", "del", "delete", "flush", "down", "destroy", "shutdown"}
 
 
 class HostClue(NamedTuple):
@@ -54,7 +51,7 @@ class FailureEvidence:
             merge_events(logs, _AGENT_KINDS),
             merge_events(logs, _HOST_KINDS),
         )
-        self._commands = [command for command in commands if _is_stop_command(command)]
+        self._commands = commands
 
     def agent_error(self, failure: LoggedOperation) -> NodeEvent | None:
         """Returns the agent's last error message during the failed operation, or else its last line on
@@ -81,11 +78,10 @@ class FailureEvidence:
         first = failure.began or failure.end_time - lookback
         begin = bisect_left(self._commands, first, key=lambda command: command.time)
         end = bisect_right(self._commands, failure.end_time, key=lambda command: command.time)
-        clues = [
-            HostClue(command.step(), f"{command.user} ran `{command.text}`")
-            for command in self._commands[begin:end]
-            if command.node == failure.node
-        ][-1:]
+        command = last_command(self._commands[begin:end], Effect.STOPS_SERVICE, failure.node)
+        clues = (
+            [HostClue(command.step(), f"{command.user} ran `{command.text}`")] if command else []
+        )
         host_events = [
             event
             for event in events_between(self._host_events, first, failure.end_time)
@@ -115,12 +111,6 @@ def _clues_of_events(last: dict[str, NodeEvent], resource: str) -> Iterator[Host
         )
     if event := last.get("nic-down"):
         yield HostClue(event.step("a network interface went down"), "")
-
-
-def _is_stop_command(command: SudoCommand) -> bool:
-    """Returns whether a command stops a process or service, or removes something that one depends on."""
-    managing = command.tool in _MANAGEMENT_TOOLS and bool(_STOP_WORDS & set(command.words))
-    return managing or command.tool in _KILL_TOOLS
 
 
 # Calculating the outages.
