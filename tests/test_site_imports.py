@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine import old_names
+from hadoctor.engine.site_rules import install_old_names
 from tests.model.pacemaker.read import pacemaker as pacemaker_of
 
 RELEASED = Path(__file__).parent.parent / "fixtures" / "released"
@@ -16,14 +16,14 @@ ROWS = sorted(line.split() for line in LINES if not line.startswith("#"))
 
 @pytest.mark.parametrize("row", ROWS, ids=[row[0] for row in ROWS])
 def test_still_importable(row):
-    old_names.install()
+    install_old_names()
     module, *names = row
     found = __import__(module, fromlist=names)
     assert [name for name in names if not hasattr(found, name)] == []
 
 
 def test_a_parameter_keeps_its_old_name():
-    old_names.install()
+    install_old_names()
     from hadoctor.model.pacemaker.relations import dependencies
 
     text = "primitive a Dummy\nprimitive b Dummy\ncolocation c 10: a b\n"

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 
     from hadoctor.collect.inputs.folders import Unread
     from hadoctor.facts import Missing
+    from hadoctor.facts.invariants import Health
     from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.finding import Comparison, Finding, Hint
@@ -177,8 +178,7 @@ class Report(NamedTuple):
     unread: tuple[Unread, ...] = ()
     """Files in the given folders that look like configurations but were not read."""
     unseen: tuple[Unseen, ...] = ()
-    """Important facts about the nodes that are unknown. Without them, a cluster cannot be called
-    healthy."""
+    """Important facts about the nodes that are unknown. They hide invariants of `health`."""
     releases: tuple[tuple[str, Target], ...] = ()
     """Each program and release that an input was checked against. `targets` has one per program."""
     baseline: Baselined | None = None
@@ -198,6 +198,8 @@ class Report(NamedTuple):
     """With `diagnose --compare`: one for each node."""
     upgrade: Upgrade | None = None
     """The result of the upgrade check, if the target is a distribution."""
+    health: Health | None = None
+    """The state of the invariants of a healthy cluster, if nodes were examined."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

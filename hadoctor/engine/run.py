@@ -13,7 +13,7 @@ from hadoctor.collect.inputs.language import CONF, NOTATIONS
 from hadoctor.defect import ForNewerRelease, ForOlderRelease
 from hadoctor.engine import ClusterFiles, Report, Skipped, corosync_2
 from hadoctor.engine.judge import MAX_FINDINGS, Judge, Results, deduplicate, describe_exception
-from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.registry import RuleSelection, rule_files, rule_of
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, group_subjects
@@ -34,11 +34,14 @@ from hadoctor.facts.subject import (
     Template,
     with_parts,
 )
-from hadoctor.finding import Reported, Severity
+from hadoctor.finding import Finding, Reported, Severity
+from hadoctor.rule import Rule, When
 from hadoctor.target import DEFAULTS, Target, Targets
+from hadoctor.thing import related
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
+    from hadoctor.facts.invariants import Breach, Health
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.facts.reasons import Question, Reasons
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -82,22 +85,28 @@ def run(
     for comment in suppressions:
         by_file.setdefault(comment.at.source.name, []).append(comment)
     assumptions = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
+    groups: list[Group] = []
     for group in group_subjects(subjects, settings.platform):
         if isinstance(group, Input):
             report_inputs.append(group)
             continue
+        groups.append(group)
         results = _judge_group(judge, group)
         if assumptions:
             downgrade_assumed(results, assumptions, targets, settings)
         total.add(results)
         # The findings of saved nodes are not final yet: `deduplicate` may merge them with those of other
-        # nodes.
-        if early and not any(member.saved for member in group.members):
+        # nodes. Nor are those of a node, which another finding may make unnecessary.
+        if early and group.scope != NODE and not any(member.saved for member in group.members):
             early(_unsuppressed(deduplicate(results.found, ()), by_file))
         if group.scope == FLEET:
             clusters = _cluster_files(group)
         elif group.scope == PEERS and not per_node:
             nodes.append(tuple(member.prefix for member in group.members))
+    health = None
+    if any(subject.language == NODE for subject in subjects):
+        health = _health(groups)
+        total.found = _without_said_breaches(total, groups, settings, one_cluster=per_node)
     kept, suppressed, unused = engine.apply_suppressions(
         deduplicate(total.found, nodes), suppressions, None
     )
@@ -126,6 +135,7 @@ def run(
         clusters,
         unseen=tuple(_unknown_facts(subjects)),
         releases=releases,
+        health=health,
     )
 
 
@@ -188,6 +198,85 @@ def _cluster_files(fleet: Group) -> tuple[ClusterFiles, ...]:
     known = fleet.facts.get(Fleet) if isinstance(fleet.facts, Facts) else None
     clusters = known.clusters if isinstance(known, Fleet) else ()
     return tuple(ClusterFiles(cluster.name, cluster.paths) for cluster in clusters)
+
+
+# The invariants of a healthy cluster. A broken one gets a finding of its own only if no rule explains it.
+
+
+def _health(groups: Sequence[Group]) -> Health:
+    from hadoctor.facts.invariants import Health, with_comparison
+    from hadoctor.facts.peers import Peers
+
+    health = Health(
+        tuple(
+            observation._replace(node=group.name)
+            for group in groups
+            if group.scope == NODE and isinstance(group.facts, Facts)
+            if isinstance(own := group.facts.get(Health), Health)
+            for observation in own.observations
+        )
+    )
+    for group in groups:
+        if isinstance(group.facts, Facts) and isinstance(peers := group.facts.get(Peers), Peers):
+            health = with_comparison(health, peers)
+    return health
+
+
+def _without_said_breaches(
+    results: Results, groups: Sequence[Group], settings: Settings, *, one_cluster: bool
+) -> list[Reported]:
+    """Returns the findings without those about broken invariants that another finding reports or explains.
+
+    That includes the findings that the user ignores, which must not come back under another code."""
+    from hadoctor.facts.invariants import Breach
+
+    clusters = [
+        tuple(member.prefix for member in group.members)
+        for group in groups
+        if group.scope in (PEERS, NODE)
+    ]
+
+    def unsaid(breaches: Iterable[Reported], findings: Sequence[Reported]) -> Iterator[Reported]:
+        others = [
+            (other.finding, rule)
+            for other in findings
+            if not isinstance(other.finding.data, Breach) and (rule := rule_of(other.code))
+        ]
+        for reported in breaches:
+            finding, place = reported.finding, reported.finding.at.source.name
+            own = max((nodes for nodes in clusters if place.startswith(nodes)), key=len, default=())
+            if isinstance(finding.data, Breach) and not any(
+                _says(other, rule, finding.data, finding.layer)
+                and (one_cluster or other.at.source.name.startswith(own))
+                for other, rule in others
+            ):
+                yield reported
+
+    remaining = list(unsaid(results.found, results.found))
+    if remaining:
+        ran = set() if settings.per_file_ignores or settings.per_object_ignores else results.checked
+        unheard = RuleSelection(file for file in rule_files() if file.code not in ran)
+        judge = Judge(unheard, Settings(), ())
+        ignored = [reported for group in groups for reported in judge.results(group).found]
+        remaining = list(unsaid(remaining, ignored))
+    kept = set(map(id, remaining))
+    return [
+        reported
+        for reported in results.found
+        if id(reported) in kept or not isinstance(reported.finding.data, Breach)
+    ]
+
+
+def _says(finding: Finding, rule: Rule, breach: Breach, layer: str) -> bool:
+    """Returns whether a finding of `rule` reports a breach in `layer`, or its cause."""
+    if (finding.severity or rule.severity) < min(breach.severity, Severity.WARNING):
+        return False
+    if (rule.shows | rule.causes | finding.shows | finding.causes) & breach.explained_by:
+        return related(finding.about, breach.about)
+    # A rule that names no condition counts if it reports the present state of the same thing.
+    same_state = rule.when is When.NOW and (finding.layer or rule.layer) == layer
+    same_thing = set(finding.about) & set(breach.about) or not (finding.about or breach.about)
+    return bool(breach.explained_by and same_state and same_thing and not rule.shows)
 
 
 # A finding is only as certain as the assumptions about its files: see `collect/inputs/heuristics.py`.

@@ -5,7 +5,7 @@ rules that need it.
 * `node` has the kinds that only a node can supply; `kinds` and `interfaces` have those that files supply.
 * `subject` is one input with its facts, and `groups` decides which inputs are checked together.
 * `peers` combines the nodes of one cluster, and `compared` declares how their facts are compared.
-* `reasons` says why resources are stopped.
+* `reasons` says why resources are stopped, and `invariants` whether a cluster is healthy.
 * `logs` reads logs.
 * `serialize` and `wire` convert facts and messages to JSON and back."""
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.gaps import ClusterPart
+from hadoctor.facts.node.gaps import ClusterPart, describe_reason
 from hadoctor.facts.node.services import CONF
 from hadoctor.finding import Severity
 from hadoctor.report.text import plural, printable
@@ -79,11 +79,7 @@ def unchecked_by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
 
 
 def format_reason(why: Unknown) -> str:
-    if why.kind is Missing.NO_PERMISSION:
-        return "permission denied; run as root"
-    if why.kind is Missing.NOT_GIVEN:
-        return "not among the facts"
-    return printable(why.why)
+    return printable(describe_reason(why))
 
 
 # Findings that are shown but do not count towards the result.

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Hashable, Iterable, Iterator
+from enum import Enum
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.engine import Cause, Report
@@ -58,6 +59,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         ],
         **_unread_field(report),
         **_unseen_field(report),
+        **_invariants_field(report),
         **_source_fields(diagnosis),
         **_incidents_field(diagnosis),
         **_clusters_field(report),
@@ -184,6 +186,31 @@ def _unseen_field(report: Report) -> dict[str, Any]:
         for entry in report.unseen
     ]
     return {"unseen": unseen}
+
+
+def _invariants_field(report: Report) -> dict[str, Any]:
+    """Returns the `invariants` field, if nodes were examined."""
+    if (health := report.health) is None:
+        return {}
+    from hadoctor.facts.invariants import Invariant
+
+    def word(member: Enum) -> str:
+        return member.name.lower().replace("_", "-")
+
+    invariants = [
+        {
+            "name": word(invariant),
+            "claim": invariant.value,
+            "status": word(health.status(invariant)),
+            "details": [
+                {"path": item.node, "status": word(item.status), "text": item.text}
+                for item in health.observations
+                if item.invariant is invariant and item.text
+            ],
+        }
+        for invariant in Invariant
+    ]
+    return {"invariants": invariants}
 
 
 def _clusters_field(report: Report) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""What the probes could not find out, and which of these gaps prevent calling a cluster healthy."""
+"""What the probes could not find out, and which of these gaps hide an invariant of a healthy cluster."""
 
 from __future__ import annotations
 
@@ -83,6 +83,14 @@ def unexamined_parts(node: str, facts: Facts) -> Iterator[Unseen]:
     return (part._replace(node=node) for part in parts)
 
 
+def describe_reason(why: Unknown) -> str:
+    if why.kind is Missing.NO_PERMISSION:
+        return "permission denied; run as root"
+    if why.kind is Missing.NOT_GIVEN:
+        return "not among the facts"
+    return why.why
+
+
 def _timed_out_parts(facts: Facts) -> list[Unseen]:
     gaps = facts.get(Gaps)
     reasons = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
@@ -93,13 +101,13 @@ def is_clustered(facts: Facts) -> bool:
     """Returns whether the node is in a cluster, or should be."""
     conf = facts.get(CorosyncFile)
     no_file = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
-    return not no_file or _corosync_runs(facts) or _is_remote_node(facts)
+    return not no_file or _corosync_runs(facts) or is_remote_node(facts)
 
 
 def uses_pacemaker(facts: Facts) -> bool:
     """Returns whether the node uses Pacemaker, which is optional. A node with a stored CIB has used it."""
     stack = facts.get(Stack)
-    if isinstance(stack, Unknown) or _is_remote_node(facts):
+    if isinstance(stack, Unknown) or is_remote_node(facts):
         return True
     return stack.pacemaker is not None or stack.pacemaker_used
 
@@ -110,7 +118,7 @@ def _corosync_runs(facts: Facts) -> bool:
     return isinstance(stack, Unknown) or stack.corosync is not None
 
 
-def _is_remote_node(facts: Facts) -> bool:
+def is_remote_node(facts: Facts) -> bool:
     """Returns whether this is a Pacemaker Remote node: it has no corosync, but the cluster status is
     available."""
     return isinstance(facts.get(ClusterState), ClusterState) and not _corosync_runs(facts)
@@ -119,7 +127,7 @@ def _is_remote_node(facts: Facts) -> bool:
 def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
     conf, remote, corosync_runs = (
         facts.get(CorosyncFile),
-        _is_remote_node(facts),
+        is_remote_node(facts),
         _corosync_runs(facts),
     )
     if not remote:

@@ -18,13 +18,16 @@ from hadoctor.facts.node.cluster import (
     stopped_resources,
     without_instance_number,
 )
-from hadoctor.facts.reasons import Question, Reasons, WaitFinder
+from hadoctor.facts.reasons import (
+    STATE_ATTRIBUTES,
+    Question,
+    Reasons,
+    WaitFinder,
+    WantedState,
+    related_resources,
+)
 from hadoctor.finding import Fix, Severity, guided
-from hadoctor.model.pacemaker.constraints import Constraint, Location, Ticket
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-
-STATE_ATTRIBUTES = ("target-role", "is-managed", "maintenance")
-"""The meta attributes that decide whether the cluster runs a resource."""
 
 
 class StoppedResource(NamedTuple):
@@ -78,7 +81,7 @@ def rate_stopped(
     if not (candidates and is_explainable(cluster, pacemaker) and can_start_resources(cluster)):
         return
     related_set_of, pending = (
-        _related_resources(pacemaker),
+        pacemaker.once(related_resources),
         {without_instance_number(name) for name in cluster.pending},
     )
     rule_based = (
@@ -99,12 +102,7 @@ def rate_stopped(
         for instances in out_of_service
         if not instances.first.orphaned
     }
-    purposes = {
-        related_set_of[name]: purpose for name, purpose in _conditional_resources(pacemaker)
-    }
-    intended = {
-        constraint.id for constraint in pacemaker.constraints if _intended_reason(constraint)
-    }
+    wanted = WantedState(pacemaker, cluster, reasons)
     by_capacity = bool(pacemaker.properties.get("placement-strategy"))
     for instances in candidates:
         resource = pacemaker.resources.get(instances.id)
@@ -121,13 +119,12 @@ def rate_stopped(
         # is unsettled.
         if (is_uncertain and answer.starts) or (related_set in unsettled and not answer.reasons):
             continue
-        purpose = purposes.get(related_set, "")
-        if purpose and (
-            not answer.reasons or any(reason.ids & intended for reason in answer.reasons)
-        ):
+        if purpose := wanted.purpose(Question(instances.id, bool(instances.nodes))):
             yield StoppedResource(instances, Severity.INFO, purpose)
         elif is_uncertain or (
-            not purpose and not instances.nodes and (related_set in purposes or by_capacity)
+            not wanted.purposes.get(related_set)
+            and not instances.nodes
+            and (related_set in wanted.purposes or by_capacity)
         ):
             yield StoppedResource(instances, Severity.WARNING)
         else:
@@ -139,47 +136,3 @@ def why_command_fix(reasons: Reasons, name: str) -> Fix | None:
     if not reasons.answers:
         return None
     return guided(sh("see which commands would help: hadoctor why {}", (name, *reasons.source)))
-
-
-def _related_resources(pacemaker: Pacemaker) -> dict[str, str]:
-    """Maps each resource id to a name for its set of related resources: those that depend on each other in
-    any way. The name is the id of one of them."""
-    sets = {id_: [id_] for id_ in pacemaker.resources}
-    constrained = (
-        [resource for member in constraint.members() for resource in pacemaker.named(member.name)]
-        for constraint in pacemaker.constraints
-    )
-    for resources in (*([*top.walk()] for top in pacemaker.top), *constrained):
-        largest = max((sets[resource.id] for resource in resources), key=len, default=[])
-        for resource in resources:
-            if (part := sets[resource.id]) is not largest:
-                largest += part
-                sets.update(dict.fromkeys(part, largest))
-    return {id_: members[0] for id_, members in sets.items()}
-
-
-def _conditional_resources(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
-    """Yields the resources that have tickets, rules or patterns, each with the reason why a stop may be
-    intended."""
-    for constraint in pacemaker.constraints:
-        conditional = isinstance(constraint, Location) and (
-            constraint.rules or constraint.pattern or constraint.has_lifetime
-        )
-        if conditional or isinstance(constraint, Ticket):
-            ids = [
-                resource.id
-                for member in constraint.members()
-                for resource in pacemaker.named(member.name)
-            ]
-            yield from ((id_, _intended_reason(constraint)) for id_ in ids or pacemaker.resources)
-
-
-def _intended_reason(constraint: Constraint) -> str:
-    """Returns why a constraint may stop a resource on purpose, or an empty string."""
-    if isinstance(constraint, Ticket):
-        return f"ticket '{constraint.ticket}' decides whether it runs in this cluster: crm_ticket --info"
-    if isinstance(constraint, Location):
-        dates = (date for rule in constraint.rules for date in rule.all("date_expression"))
-        if constraint.has_lifetime or any(date.get("operation") == "date_spec" for date in dates):
-            return f"the rules of '{constraint.id}' decide where it may run"
-    return ""

@@ -1,0 +1,682 @@
+"""What "healthy" means: six invariants, each seen to hold, broken, or not seen.
+
+They are computed from the facts alone, so they also notice a fault that no rule knows. The rules RUN410 to
+RUN417 report the broken ones, and the engine drops such a finding if another one says the same."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from enum import Enum, IntEnum
+from itertools import pairwise
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
+
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node import gaps
+from hadoctor.facts.node.cluster import (
+    INFINITY,
+    ClusterState,
+    Instances,
+    by_resource,
+    stopped_resources,
+)
+from hadoctor.facts.node.fencing import FenceDevices, FenceHistory, SbdDisks
+from hadoctor.facts.node.gaps import ClusterPart
+from hadoctor.facts.node.links import KnetLinks, LinkHealth, Ring, flapping
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.membership import Membership, Quorate
+from hadoctor.facts.node.running import QuorumState, RunningMap, parse_unsigned
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.wording import ago, evidence
+from hadoctor.facts.reasons import Question, Reasons, WaitFinder, WantedState
+from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.fencing import FencingPredictor
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
+from hadoctor.thing import Thing, links, node, resources
+
+if TYPE_CHECKING:
+    from hadoctor.facts.peers import Peer, Peers
+
+T = TypeVar("T")
+CRM_MON, QUORUMTOOL = sh("crm_mon -1 -r"), sh("corosync-quorumtool -s")
+
+
+class Invariant(Enum):
+    MEMBERS = "all nodes are members"
+    QUORUM = "exactly one partition is quorate, with the votes of the nodelist"
+    LINKS = "every link is up"
+    FENCING = "fencing can work for each node"
+    RESOURCES = "every wanted resource runs in its role"
+    STABILITY = "nothing fails again and again"
+
+
+class Status(IntEnum):
+    """The state of an invariant. Of several observations, the one with the highest status counts."""
+
+    OFF = 0
+    """The cluster does not have this part, or somebody has switched it off."""
+    HOLDS = 1
+    NOT_SEEN = 2
+    BROKEN = 3
+
+
+class Breach(NamedTuple):
+    """A fact that breaks an invariant. It is also the data of the finding that reports it."""
+
+    text: str
+    command: str
+    """The command that shows it."""
+    explained_by: Condition = Condition.NONE
+    """A finding that shows or causes one of these conditions makes a separate finding unnecessary."""
+    about: tuple[Thing, ...] = ()
+    severity: Severity = Severity.ERROR
+
+
+class Observation(NamedTuple):
+    """What one node shows of an invariant."""
+
+    invariant: Invariant
+    status: Status
+    text: str
+    """What is broken, or why the invariant was not seen or is off; empty if it holds."""
+    layer: str
+    node: str = ""
+    """The path of the input with the facts of the node."""
+    breach: Breach | None = None
+    gap: Unknown | None = None
+
+
+class Health(NamedTuple):
+    """The observations of all examined nodes."""
+
+    observations: tuple[Observation, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> Health:
+        """Returns what a single node shows."""
+        return Health(tuple(_observe(facts)))
+
+    @property
+    def holds(self) -> bool:
+        """Returns whether every invariant that applies was seen to hold."""
+        return bool(self.observations) and not self.problems
+
+    @property
+    def problems(self) -> tuple[Observation, ...]:
+        """Returns the observations that prevent calling the cluster healthy, the broken ones first."""
+        problems = (item for item in self.observations if item.status > Status.HOLDS)
+        return tuple(sorted(problems, key=lambda item: -item.status))
+
+    def status(self, invariant: Invariant) -> Status:
+        return max(
+            (item.status for item in self.observations if item.invariant is invariant),
+            default=Status.NOT_SEEN,
+        )
+
+    def of_node(self, prefix: str) -> Health:
+        return Health(tuple(item for item in self.observations if item.node.startswith(prefix)))
+
+    def of_layer(self, layer: str) -> Observation | None:
+        """Returns the observation that decides the sign of a layer; None if no invariant belongs to it."""
+        # That nothing keeps failing says little about resources that are switched off.
+        deciding = (
+            item
+            for item in self.observations
+            if item.layer == layer
+            and (item.invariant, item.status) != (Invariant.STABILITY, Status.HOLDS)
+        )
+        return max(deciding, key=lambda item: item.status, default=None)
+
+    def findings(self, invariant: Invariant, why: str) -> Iterator[Finding]:
+        """Yields a finding for each breach of an invariant."""
+        for item in self.observations:
+            if item.invariant is invariant and (breach := item.breach):
+                yield Finding(
+                    breach.text,
+                    evidence(breach.command),
+                    why=why,
+                    severity=breach.severity,
+                    about=breach.about,
+                    layer=item.layer,
+                    data=breach,
+                )
+
+
+def _known(facts: Facts, kind: type[T]) -> T | None:
+    fact = facts.get(kind)
+    return None if isinstance(fact, Unknown) else fact
+
+
+# Each check yields the breaches that the known facts show. It yields an `Unknown` for a doubt that no
+# `ClusterPart` describes, and a text if the invariant does not apply.
+
+Results = Iterator[Breach | Unknown | str]
+
+
+def _corosync_members(facts: Facts) -> Results:
+    stack, running, ring = _known(facts, Stack), _known(facts, RunningMap), _known(facts, Ring)
+    if stack and stack.configured and not stack.corosync:
+        yield Breach("corosync is not running", sh("systemctl status corosync"), _STACK_DOWN)
+    if ring and (ring.firewall_suspected or (running and ring.stuck(running))):
+        yield Breach("corosync has no ring", sh("corosync-cmapctl -m stats"), Condition.NO_RING)
+    if membership := _known(facts, Membership):
+        for peer in membership.absent:
+            text = f"{peer.name} is not a member"
+            yield Breach(text, membership.origin, _NODE_GONE, (node(peer.name),))
+        if membership.lacking:
+            yield Breach("a node is missing", membership.origin, _NODE_GONE)
+
+
+_STACK_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN
+_NODE_GONE = Condition.NODE_ABSENT | Condition.NO_RING
+_NOT_JOINED = _NODE_GONE | Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condition.NO_QUORUM
+
+
+def _pacemaker_members(facts: Facts) -> Results:
+    stack, cluster = _known(facts, Stack), _known(facts, ClusterState)
+    if cluster is None:
+        if stack and stack.corosync and stack.pacemaker_installed and not stack.pacemaker:
+            yield Breach("Pacemaker is not running", sh("systemctl status pacemaker"), _STACK_DOWN)
+        return
+    if cluster.starting:
+        return
+    if not cluster.dc and "dc" not in cluster.unshown:
+        yield Breach("Pacemaker has no designated controller (DC)", CRM_MON, Condition.NO_DC)
+        return
+    running, connections = _known(facts, RunningMap), _connections(facts)
+    ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
+    wanted = {resource.id for resource in by_resource(cluster) if resource.wanted}
+    for state in cluster.nodes:
+        about = (node(state.name),)
+        if state.steady or (cluster.changed and state.online):
+            continue
+        if state.type == "member":
+            # An offline entry that the nodelist does not have is a leftover, and not a node.
+            if state.online or state.unclean or not ids or "0" in ids or state.id in ids:
+                words, severity = _describe_node(state.unclean, state.pending, state.online)
+                yield Breach(f"{state.name} {words}", CRM_MON, _NOT_JOINED, about, severity)
+        elif connections.get(state.name) in wanted and not _resources_off(cluster):
+            connection = resources(connections[state.name])
+            text = f"the remote node {state.name} is not connected"
+            if cluster.at_work and not state.unclean:
+                yield gaps.IN_TRANSITION
+            else:
+                explained_by = Condition.RESOURCE_DOWN | _cluster_obstacles(cluster)
+                yield Breach(text, CRM_MON, explained_by, (*about, *connection))
+
+
+def _describe_node(unclean: bool, pending: bool, online: bool) -> tuple[str, Severity]:
+    if unclean or not (online or pending):
+        return "is unclean" if unclean else "is offline in Pacemaker", Severity.ERROR
+    return "has not joined Pacemaker yet" if pending else "is stopping Pacemaker", Severity.WARNING
+
+
+def _connections(facts: Facts) -> dict[str, str]:
+    """Returns the resource behind each remote node and guest node, by the name of the node."""
+    pacemaker, connections = _known(facts, Pacemaker), {}
+    for primitive in pacemaker.primitives if pacemaker else ():
+        if primitive.agent and primitive.agent.name == "ocf:pacemaker:remote":
+            connections[primitive.id] = primitive.id
+        elif (guest := primitive.meta("remote-node")) and guest.value:
+            connections[guest.value] = primitive.id
+    return connections
+
+
+def _quorum(facts: Facts) -> Results:
+    quorum, running = _known(facts, QuorumState), _known(facts, RunningMap)
+    quorate, membership = _known(facts, Quorate), _known(facts, Membership)
+    if quorate and not quorate.value:
+        yield Breach("this node has no quorum", quorate.origin, Condition.NO_QUORUM)
+    if quorum is None:
+        return
+    if not quorum.provider:
+        yield "there is no quorum provider"
+    elif running and quorum.expected:
+        yield from _votes(quorum, running)
+    if quorum.provider and quorum.quorate and membership and membership.absent:
+        yield OTHER_PARTITION
+
+
+OTHER_PARTITION = Unknown("this partition is quorate, but the missing nodes were not examined")
+FLEXIBLE_VOTES = frozenset(("LastManStanding", "AllowDownscale"))
+"""The flags with which votequorum lowers the expected votes itself."""
+
+
+def _votes(quorum: QuorumState, running: RunningMap) -> Iterator[Breach]:
+    nodelist = sum(entry.votes for entry in running.nodes)
+    configured = parse_unsigned(running.keys.get("quorum.expected_votes"))
+    # QUO008 judges an expected_votes that contradicts the nodelist.
+    least = min(configured or nodelist, nodelist or configured)
+    if quorum.expected < least and FLEXIBLE_VOTES.isdisjoint(quorum.flags):
+        is_minority = quorum.quorate and 2 * quorum.total <= least
+        yield Breach(
+            f"the expected votes were lowered from {least} to {quorum.expected}"
+            + (f", so this node is quorate with only {quorum.total}" if is_minority else ""),
+            QUORUMTOOL,
+            severity=Severity.ERROR if is_minority else Severity.WARNING,
+        )
+    complete = running.nodes and all(entry.nodeid in running.joined for entry in running.nodes)
+    if complete and 0 < quorum.total < quorum.expected and quorum.expected != configured:
+        text = f"all nodes are members, but they have {quorum.total} of {quorum.expected} votes"
+        explained_by = Condition.QDEVICE_LOST | Condition.NO_QUORUM
+        yield Breach(text, QUORUMTOOL, explained_by, severity=Severity.WARNING)
+
+
+NO_LINKS = Unknown("corosync lists no links")
+
+
+def _links(facts: Facts) -> Results:
+    health, membership = _known(facts, LinkHealth), _known(facts, Membership)
+    command = sh("corosync-cfgtool -s")
+    for peer in membership.absent if membership else ():
+        if not peer.connected:
+            yield Breach(f"no link to {peer.name} is up", command, _NODE_GONE, (node(peer.name),))
+    if health is None:
+        return
+    running, knet, rings = health
+    # A single link is up if the nodes are members. With several, only corosync's statistics tell.
+    if running.links[1:] and running.nodes[1:] and not (knet.links or rings.links):
+        yield next(fact for fact in (facts.get(KnetLinks), NO_LINKS) if isinstance(fact, Unknown))
+    explained_by = Condition.LINK_DOWN | Condition.CUT_OFF
+    up = {(link.nodeid, link.link) for link in knet.links if link.connected and link.enabled}
+    expected = {(link.nodeid, link.link) for link in knet.links}
+    # knet lists only the links that it could set up, so the nodelist is needed too.
+    if knet.links and running.own:
+        own = running.addresses(running.own).keys()
+        others = (entry for entry in running.nodes if entry != running.own)
+        expected |= {(entry.nodeid, n) for entry in others for n in own & running.addresses(entry)}
+    for nodeid, number in sorted(expected - up):
+        if nodeid in (running.joined or knet.reached):
+            text = f"link {number} to {running.name(nodeid)} is down"
+            yield Breach(text, command, explained_by, links(number), Severity.WARNING)
+    for ring in rings.links:
+        if ring.faulty:
+            text = f"ring {ring.link} is faulty"
+            yield Breach(text, command, explained_by, links(ring.link), Severity.WARNING)
+
+
+def _fencing(facts: Facts) -> Results:
+    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+    if cluster and not cluster.fencing:
+        yield "fencing is off"
+        return
+    if cluster is None or pacemaker is None or not pacemaker.whole or cluster.unshown:
+        return
+    running = _known(facts, RunningMap)
+    ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
+    members = [
+        state.name
+        for state in cluster.nodes
+        if state.type == "member" and (state.online or not ids or state.id in ids)
+    ]
+    # A guest node is fenced by stopping its virtual machine.
+    remotes = [name for name, resource in _connections(facts).items() if name == resource]
+    targets, predictor = (
+        members * (len(members) > 1) + remotes,
+        FencingPredictor(pacemaker, members),
+    )
+    if not targets:
+        yield "a single node needs no fencing"
+    elif not (predictor.has_fencing_method or pacemaker.services):
+        yield "there are no resources and no fence devices yet"
+    elif not predictor.has_fencing_method:
+        yield Breach("there is no fence device", CRM_MON, Condition.FENCING_BROKEN)
+    else:
+        by_reason: dict[tuple[str, Severity], list[str]] = {}
+        for name in targets:
+            if why := predictor.why_not(name):
+                by_reason.setdefault((why, Severity.ERROR), []).append(name)
+            elif why := _why_fencing_fails(name, predictor, cluster, facts):
+                by_reason.setdefault((why, Severity.WARNING), []).append(name)
+        for (why, severity), names in by_reason.items():
+            yield Breach(
+                f"{listed(names)} cannot be fenced: {why}",
+                sh("stonith_admin --list={}", names[0]),
+                Condition.FENCING_BROKEN | Condition.SBD_DOWN,
+                tuple(map(node, names)),
+                severity,
+            )
+
+
+def _why_fencing_fails(
+    name: str, predictor: FencingPredictor, cluster: ClusterState, facts: Facts
+) -> str:
+    """Returns what the running cluster shows against fencing a node that its configuration covers."""
+    stack, disks = _known(facts, Stack), _known(facts, SbdDisks)
+    history, fencer = _known(facts, FenceHistory), _known(facts, FenceDevices)
+    running = _known(facts, RunningMap)
+    is_local = running is not None and cluster.name_of(running.local_nodeid) == name
+    events = (event for event in (history.events if history else ()) if event.target == name)
+    if next((event.status for event in events if event.status != "pending"), "") == "failed":
+        return "the last attempt failed"
+    devices = [
+        device
+        for device in predictor.devices
+        if not device.disabled and (device.targets is None or name.lower() in device.targets)
+    ]
+    only_sbd = all(device.is_sbd for device in devices)
+    if only_sbd and is_local and stack and stack.corosync and not stack.sbd:
+        return "sbd is not running there"
+    if predictor.watchdog:
+        return ""
+    if only_sbd and disks and disks.disks and not disks.enough:
+        return "too few SBD disks are usable"
+    failed = {item.id for item in by_resource(cluster) if item.failures and not _works(item)}
+    if devices and all(device.id in failed for device in devices):
+        return f"'{devices[0].id}' has failed"
+    # A fencer can only answer for other nodes, and only if it knows every device that could fence them.
+    if not fencer or is_local or not {device.id for device in devices} <= {*fencer.registered}:
+        return ""
+    unlisted = any(entry.node == name and not entry.devices for entry in fencer.coverage)
+    return "no fence device lists it" if unlisted else ""
+
+
+def _works(resource: Instances) -> bool:
+    return any(instance.active and not instance.failed for instance in resource.instances)
+
+
+def _resources_off(cluster: ClusterState) -> str:
+    if cluster.maintenance:
+        return "the cluster is in maintenance mode"
+    return "stop-all-resources is set" if cluster.stopped else ""
+
+
+def _cluster_obstacles(cluster: ClusterState) -> Condition:
+    """Returns the conditions of the whole cluster that keep resources from running."""
+    members = [state for state in cluster.nodes if state.online]
+    conditions = Condition.NONE
+    if not (cluster.quorate and cluster.dc):
+        conditions |= Condition.NO_QUORUM | Condition.NO_DC
+    if any(state.unclean for state in cluster.nodes):
+        conditions |= Condition.NODE_UNCLEAN
+    if all(state.standby or state.maintenance or state.pending for state in members):
+        conditions |= Condition.STANDBY | Condition.MAINTENANCE | Condition.NOT_JOINED
+    return conditions
+
+
+def _resources(facts: Facts) -> Results:
+    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+    if cluster is None or cluster.starting:
+        return
+    if why := _resources_off(cluster):
+        yield why
+        return
+    # An excerpt does not show which resources are wanted where.
+    if pacemaker is None or not pacemaker.whole or cluster.unshown:
+        return
+    obstacles = _cluster_obstacles(cluster)
+    if cluster.at_work and not obstacles:
+        return
+    reasons = _known(facts, Reasons) or Reasons()
+    wanted, stopped = WantedState(pacemaker, cluster, reasons), stopped_resources(cluster)
+    roots = WaitFinder(pacemaker, cluster).firsts(stopped) if stopped else {}
+    active = (item for item in by_resource(cluster) if item.nodes and not item.is_fencing)
+    for item in (*stopped.values(), *active):
+        root = stopped.get(roots.get(item.id, ""), item)
+        # The first resource of a chain stands for those that wait for it.
+        if root is not item and root.wanted:
+            continue
+        if fault := _resource_fault(item, cluster, wanted):
+            words, severity = fault
+            if (
+                obstacles & Condition.STANDBY
+                or root is not item
+                or reasons.of(Question(item.id)).starts
+            ):
+                severity = min(severity, Severity.WARNING)
+            yield Breach(
+                f"resource '{item.id}' {words}",
+                CRM_MON,
+                Condition.RESOURCE_DOWN | obstacles,
+                resources(*dict.fromkeys((item.id, *item.first.parents, root.id))),
+                severity,
+            )
+
+
+def _resource_fault(
+    item: Instances, cluster: ClusterState, wanted: WantedState
+) -> tuple[str, Severity] | None:
+    """Returns how a resource differs from its wanted state, and how severe that is."""
+    nodes = [name for name in item.nodes if name in cluster.sure]
+    if any(instance.blocked for instance in item.instances):
+        return "is blocked", Severity.ERROR
+    if any(instance.failed and not instance.ignored for instance in item.instances):
+        return "has failed", Severity.ERROR
+    if item.stopped or item.first.orphaned:
+        return None
+    if not nodes and not wanted.may_be_down(Question(item.id)):
+        return ("is not running", Severity.ERROR) if item.wanted else _UNMANAGED
+    if len(nodes) > 1 and not (item.first.copied or item.first.changing):
+        return f"is active on {listed(nodes)}", Severity.ERROR
+    if not (nodes and item.first.copied and item.wanted):
+        return None
+    primaries = [
+        name
+        for instance in item.instances
+        if instance.role in ("Promoted", "Master")
+        for name in instance.nodes
+        if name in nodes
+    ]
+    least, most = wanted.primaries(item.id)
+    if most is not None and len(primaries) > most:
+        return f"is promoted on {listed(primaries)}, but promoted-max is {most}", Severity.ERROR
+    if least and not primaries:
+        return "is not promoted on any node", Severity.ERROR
+    if len(primaries) < min(least, len(nodes)):
+        return (
+            f"is promoted only on {listed(primaries)}, but promoted-max is {most}",
+            Severity.WARNING,
+        )
+    if idle := wanted.nodes_without_instance(item):
+        return f"is not running on {listed(idle)}", Severity.WARNING
+    return None
+
+
+_UNMANAGED = "is unmanaged and not running", Severity.INFO
+MIN_FAILURES = 3
+"""From this many failures on, something fails again and again."""
+RECENT_SECONDS = 300
+"""A series of failures counts as over if the last one is older than this, and older than twice the longest
+time between the last ones."""
+
+
+def _failing_resources(facts: Facts) -> Results:
+    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+    log = facts.get(Log)
+    for item in by_resource(cluster) if cluster else ():
+        recent = [
+            count
+            for count in item.counts
+            if count.failures < INFINITY
+            and count.age is not None
+            and 0 <= count.age <= RECENT_SECONDS
+        ]
+        numbers = [count.failures for count in recent]
+        # The instances of a clone fail independently, whereas another resource takes its fault along.
+        times = max(numbers, default=0) if item.first.copied else sum(numbers)
+        age = float(min((count.age or 0 for count in recent), default=0))
+        resource = pacemaker.resources.get(item.id) if pacemaker else None
+        # With a failure-timeout the cluster forgets failures, and only the log has them.
+        if times < MIN_FAILURES and resource and resource.meta("failure-timeout"):
+            if isinstance(log, Unknown):
+                yield log
+                continue
+            times, age = _series(_logged_failures(log, item.id), log)
+        if times >= MIN_FAILURES and not item.stopped:
+            yield Breach(
+                f"resource '{item.id}' has failed {times} times, the last time {ago(age)}",
+                sh("journalctl -u pacemaker | grep fail-count"),
+                Condition.RESOURCE_FAULTY,
+                resources(item.id),
+                Severity.WARNING,
+            )
+
+
+def _logged_failures(log: Log, name: str) -> list[float]:
+    return [
+        event.time
+        for event in log.between(log.since)
+        if event.kind == "fail-count" and event.values.get("resource") == name
+        if event.values.get("value")
+    ]
+
+
+def _series(times: list[float], log: Log) -> tuple[int, float]:
+    """Returns the number of failures and the seconds since the last one; no failures if the series is over.
+
+    Times that are less than two seconds apart are one failure, as several logs may have it."""
+    ordered = sorted(filter(None, times))
+    distinct = [later for earlier, later in pairwise((0.0, *ordered)) if later - earlier >= 2]
+    pauses = [later - earlier for earlier, later in pairwise(distinct[-MIN_FAILURES:])]
+    if not pauses or log.now - distinct[-1] > max(RECENT_SECONDS, 2 * max(pauses)):
+        return 0, 0.0
+    return len(distinct), log.now - distinct[-1]
+
+
+def _failing_nodes(facts: Facts) -> Results:
+    log, health = _known(facts, Log), _known(facts, LinkHealth)
+    if log is None or log.pasted or health is None:
+        return
+    explained_by = Condition.LINK_DOWN | Condition.RING_UNSTABLE | Condition.PACKETS_LOST
+    command = sh("journalctl -u corosync")
+    for link in flapping(health.running, health.knet, log):
+        text = f"link {link.state.link} to {link.name} went down {link.times} times"
+        yield Breach(text, command, explained_by, links(link.state.link), Severity.WARNING)
+    losses = [event for event in log.between(log.since) if event.kind == "left"]
+    for entry in health.running.nodes:
+        own = (item for item in losses if str(entry.nodeid) in item.values.get("id", "").split())
+        times, age = _series([event.time for event in own], log)
+        if times >= MIN_FAILURES:
+            yield Breach(
+                f"{entry.name} has dropped out {times} times, the last time {ago(age)}",
+                command,
+                explained_by | _NODE_GONE | Condition.FENCED,
+                (node(entry.name),),
+                Severity.WARNING,
+            )
+
+
+class _Check(NamedTuple):
+    invariant: Invariant
+    layer: str
+    results: Callable[[Facts], Results]
+    parts: tuple[ClusterPart, ...]
+    """What must be known to see that the invariant holds."""
+
+
+_RING = ClusterPart.CONFIGURATION, ClusterPart.MEMBERSHIP
+_STATUS = ClusterPart.RESOURCES, ClusterPart.CIB
+COROSYNC_CHECKS = (
+    _Check(Invariant.MEMBERS, "corosync", _corosync_members, _RING),
+    _Check(Invariant.QUORUM, "quorum", _quorum, (ClusterPart.QUORUM,)),
+    _Check(Invariant.LINKS, "corosync", _links, (ClusterPart.MEMBERSHIP,)),
+    _Check(Invariant.STABILITY, "corosync", _failing_nodes, (ClusterPart.MEMBERSHIP,)),
+)
+PACEMAKER_CHECKS = (
+    _Check(Invariant.MEMBERS, "pacemaker", _pacemaker_members, _STATUS),
+    _Check(Invariant.FENCING, "fencing", _fencing, (ClusterPart.FENCING, *_STATUS)),
+    _Check(Invariant.RESOURCES, "resources", _resources, _STATUS),
+    _Check(Invariant.STABILITY, "resources", _failing_resources, _STATUS),
+)
+
+
+def _observe(facts: Facts) -> Iterator[Observation]:
+    unseen = list(gaps.unexamined_parts("", facts))
+    for check in (*COROSYNC_CHECKS, *PACEMAKER_CHECKS):
+        results: list[Breach | Unknown | str]
+        if not gaps.is_clustered(facts):
+            results = [Unknown("not a cluster node")]
+        elif check in COROSYNC_CHECKS and gaps.is_remote_node(facts):
+            results = ["a remote node runs no corosync"]
+        elif check in PACEMAKER_CHECKS and not gaps.uses_pacemaker(facts):
+            results = ["not used on this node"]
+        else:
+            # A running transition hides only the state of the resources.
+            missing = (
+                entry.why
+                for part in check.parts
+                for entry in unseen
+                if entry.part is part
+                if entry.why is not gaps.IN_TRANSITION or check.invariant is Invariant.RESOURCES
+            )
+            results = [*check.results(facts), *missing]
+        yield from _observations(check, results)
+
+
+def _observations(check: _Check, results: list[Breach | Unknown | str]) -> Iterator[Observation]:
+    start = Observation(check.invariant, Status.HOLDS, "", check.layer)
+    if breaches := [result for result in results if isinstance(result, Breach)]:
+        for breach in breaches:
+            yield start._replace(status=Status.BROKEN, text=breach.text, breach=breach)
+    elif not results:
+        yield start
+    elif isinstance(gap := results[0], str):
+        yield start._replace(status=Status.OFF, text=gap)
+    elif isinstance(gap, Unknown):
+        yield start._replace(status=Status.NOT_SEEN, text=gaps.describe_reason(gap), gap=gap)
+
+
+# What only a comparison of the nodes shows.
+
+
+def quorate_partitions(peers: Peers) -> list[list[Peer]]:
+    """Returns the examined nodes of each quorate partition; empty if the nodes were seen at different
+    times. Rings with a common member count as one, as a node may not have noticed a change yet."""
+    partitions: list[tuple[frozenset[int], list[Peer]]] = []
+    for peer, quorum in peers.each(QuorumState) if peers.simultaneous else ():
+        ring = frozenset(voter.nodeid for voter in quorum.voters if voter.nodeid)
+        if quorum.provider and quorum.quorate and ring:
+            same = [partition for partition in partitions if partition[0] & ring]
+            partitions = [partition for partition in partitions if partition not in same]
+            nodes = [member for _, members in same for member in members]
+            partitions.append((ring.union(*(ids for ids, _ in same)), [*nodes, peer]))
+    return [members for _, members in partitions]
+
+
+def describe_split(partitions: list[list[Peer]]) -> str:
+    sides = "; ".join(listed(peer.name for peer in members) for members in partitions)
+    return f"split brain: {len(partitions)} partitions have quorum ({sides})"
+
+
+def conflicting_controllers(peers: Peers) -> str:
+    """Describes how the nodes of one ring disagree about Pacemaker's controller; empty if they do not."""
+    rings = {running.joined for _, running in peers.each(RunningMap)}
+    views: dict[str, list[str]] = {}
+    for peer, cluster in peers.each(ClusterState):
+        if cluster.dc and not cluster.changed:
+            views.setdefault(cluster.dc, []).append(peer.name)
+    if len(rings) != 1 or len(views) < 2 or not peers.simultaneous:
+        return ""
+    sides = ", but ".join(f"{dc} for {listed(names)}" for dc, names in views.items())
+    return f"the nodes are in one ring, but the designated controller (DC) is {sides}"
+
+
+def with_comparison(health: Health, peers: Peers) -> Health:
+    """Returns the observations with what the nodes of one cluster show together."""
+    partitions, controllers = quorate_partitions(peers), conflicting_controllers(peers)
+    broken = [(Invariant.MEMBERS, controllers, "pacemaker", peer) for peer in peers.members]
+    if partitions[1:]:
+        text = describe_split(partitions)
+        broken += [(Invariant.QUORUM, text, "quorum", peer) for side in partitions for peer in side]
+    answered = [
+        peer
+        for peer in peers.members
+        if _known(peer.facts, QuorumState)
+        or ((stack := _known(peer.facts, Stack)) and not stack.corosync)
+    ]
+    all_seen = peers.simultaneous and len(answered) >= len(peers.members[0].corosync.nodes)
+    prefixes = tuple(f"{peer.file}:" for peer in peers.members)
+    observations = (
+        item._replace(status=Status.HOLDS, text="", gap=None)
+        if all_seen and item.gap is OTHER_PARTITION and item.node.startswith(prefixes)
+        else item
+        for item in health.observations
+    )
+    added = (
+        Observation(invariant, Status.BROKEN, text, layer, f"{peer.file}:{peer.name}")
+        for invariant, text, layer, peer in broken
+        if text
+    )
+    return Health((*added, *observations))
