@@ -594,12 +594,11 @@ def _observe(facts: Facts) -> Iterator[Observation]:
             results = ["not used on this node"]
         else:
             # A running transition hides only the state of the resources.
+            reasons = (entry.why for part in check.parts for entry in unseen if entry.part is part)
             missing = (
-                entry.why
-                for part in check.parts
-                for entry in unseen
-                if entry.part is part
-                if entry.why is not gaps.IN_TRANSITION or check.invariant is Invariant.RESOURCES
+                gap
+                for gap in reasons
+                if gap is not gaps.IN_TRANSITION or check.invariant is Invariant.RESOURCES
             )
             results = [*check.results(facts), *missing]
         yield from _observations(check, results)
