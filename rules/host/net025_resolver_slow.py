@@ -48,6 +48,11 @@ def resolver_slow(names: Names) -> Findings:
     if slow:
         worst = max(slow, key=lambda answer: answer.seconds)
         slow_names = listed(f"'{answer.name}'" for answer in slow)
+        independence = (
+            "add the names to /etc/hosts"
+            if names.asks_files_first
+            else "put 'files' first in the line 'hosts' of /etc/nsswitch.conf"
+        )
         yield Finding(
             f"no answer from the name server for {slow_names} within {worst.seconds:.0f} s"
             if worst.timeout
@@ -56,8 +61,5 @@ def resolver_slow(names: Names) -> Findings:
                 sh("getent ahosts -- {}", worst.name), f"{worst.seconds:.1f} s {worst.why}".strip()
             ),
             why="logins, commands and agents that resolve a name have to wait",
-            fix=guided(
-                "set working name servers in /etc/resolv.conf, and put 'files' first in the line 'hosts' of"
-                " /etc/nsswitch.conf"
-            ),
+            fix=guided(f"{names.server_advice}, and {independence}"),
         )

@@ -44,11 +44,15 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
+from collections.abc import Iterator
+
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.node.network import Answer, Names
-from hadoctor.finding import Finding, Fix, Severity, Unchecked, guided
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync
@@ -75,7 +79,7 @@ def unresolvable_address(
         seen.add(text.lower())
         answer = resolver.of(text) if isinstance(resolver, Names) else None
         in_hosts = isinstance(hosts, Hosts) and hosts.resolve(text, corosync.families) is not None
-        if answer is not None and not answer.timeout:
+        if answer is not None and not answer.timeout and isinstance(resolver, Names):
             if not _has_usable_address(answer, corosync.families):
                 yield Finding(
                     f"{use.key} '{text}' does not resolve on this host"
@@ -87,7 +91,8 @@ def unresolvable_address(
                     at=use.entry.span,
                     why="corosync does not start, or has no such link",
                     blocks=use.blocks,
-                    fix=USE_FILES if in_hosts else _hosts_advice(text),
+                    notes=tuple(_resolver_notes(answer, resolver)),
+                    fix=_resolver_advice(answer, resolver, text, in_hosts=in_hosts),
                     data=None if in_hosts else WrongHosts((text,)),
                 )
             continue
@@ -106,6 +111,27 @@ def unresolvable_address(
             yield Unchecked(f"needs the node: whether it has the address {text}", use.entry.span)
         else:
             yield Unchecked(f"needs the node: whether {text} resolves there", use.entry.span)
+
+
+def _resolver_notes(answer: Answer, resolver: Names) -> Iterator[Note]:
+    """Yields the resolver's own reason. Only a live node has `sources`."""
+    if resolver.sources and "files" not in resolver.sources:
+        line = f"hosts: {' '.join(resolver.sources)}"
+        yield Note(evidence("/etc/nsswitch.conf", line), "the resolver does not read /etc/hosts")
+    if resolver.sources and answer.why:
+        meaning = "no name server answers" if answer.unanswered else "the name is unknown"
+        yield Note(evidence(sh("getent ahosts -- {}", answer.name), answer.why), meaning)
+
+
+def _resolver_advice(answer: Answer, resolver: Names, name: str, *, in_hosts: bool) -> Fix:
+    if in_hosts and resolver.asks_files_first:
+        return guided("check that everyone can read /etc/hosts, and restart nscd if it runs")
+    if in_hosts:
+        return USE_FILES
+    hosts = _hosts_advice(name)
+    if answer.unanswered and resolver.sources:
+        return guided(f"{hosts.title}; or {resolver.server_advice}")
+    return hosts
 
 
 def _hosts_advice(name: str) -> Fix:

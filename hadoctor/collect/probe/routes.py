@@ -310,7 +310,23 @@ def resolve_names(world: World) -> Names | Unknown:
     from concurrent.futures import ThreadPoolExecutor
 
     with ThreadPoolExecutor(16) as pool:
-        return Names(tuple(pool.map(lambda name: _resolve_name(world, name), unique)))
+        names = Names(tuple(pool.map(lambda name: _resolve_name(world, name), unique)))
+    if all(answer.addresses and answer.seconds < 1 for answer in names.answers):
+        return names
+    return _with_resolver_settings(optional(world), names)
+
+
+def _with_resolver_settings(world: World, names: Names) -> Names:
+    def values(path: str, pattern: str) -> list[str] | None:
+        data = world.read(path, 65536)
+        return None if isinstance(data, Unknown) else re.findall(pattern, data.decode("latin-1"))
+
+    servers = values("/etc/resolv.conf", r"(?m)^nameserver[ \t]+(\S{1,60})")
+    lines = values("/etc/nsswitch.conf", r"(?m)^hosts:([^#\n]{0,200})") or [""]
+    # The C library uses only the first three servers.
+    return names._replace(
+        servers=None if servers is None else tuple(servers[:3]), sources=tuple(lines[0].split())
+    )
 
 
 def _configured_hosts(conf: Corosync) -> list[str]:
@@ -331,7 +347,8 @@ def _resolve_name(world: World, name: str) -> Answer:
     timed = world.on_node(timed_resolve, name)
     answer, seconds = (timed, 0.0) if isinstance(timed, Unknown) else timed
     if isinstance(answer, Unknown):
-        return Answer(name, (), answer.why, seconds, answer.kind is Missing.NO_ANSWER)
+        timeout, unanswered = answer.kind is Missing.NO_ANSWER, answer.kind is Missing.NOT_RUNNING
+        return Answer(name, (), answer.why, seconds, timeout, unanswered)
     return Answer(name, answer, "", seconds)
 
 

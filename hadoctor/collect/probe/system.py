@@ -352,7 +352,9 @@ def resolve(name: str) -> tuple[str, ...] | Unknown:
             entries = socket.getaddrinfo(name, None, type=socket.SOCK_DGRAM)
             answer.append(tuple(dict.fromkeys(str(entry[4][0]) for entry in entries)))
         except (OSError, UnicodeError) as error:
-            answer.append(Unknown(f"{name} does not resolve: {error}"))
+            no_server = getattr(error, "errno", None) == socket.EAI_AGAIN
+            kind = Missing.NOT_RUNNING if no_server else Missing.OTHER
+            answer.append(Unknown(f"{name} does not resolve: {error}", kind))
 
     thread = threading.Thread(target=ask, daemon=True)
     thread.start()
