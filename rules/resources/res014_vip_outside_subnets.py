@@ -61,11 +61,12 @@ nodelist {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import NetworkRoutes
+from hadoctor.facts.node.network import NetworkRoute, NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
@@ -86,9 +87,10 @@ FIX = guided("set nic and cidr_netmask, or use an address in a network of the no
 def vip_outside_subnets(
     pacemaker: Pacemaker,
     interfaces: Interfaces,
-    routes: NetworkRoutes,
+    routes: NetworkRoutes | Unknown,
     identity: Identity,
     running: RunningMap | Unknown,
+    cluster: ClusterState | Unknown,
 ) -> Findings:
     own_node = None if isinstance(running, Unknown) else running.own
     own_names = {identity.hostname.lower(), *(() if own_node is None else (own_node.name.lower(),))}
@@ -98,8 +100,16 @@ def vip_outside_subnets(
     }
     if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in agent_types):
         return  # The cluster creates interfaces itself.
+    failures = () if isinstance(cluster, Unknown) else (*cluster.failures, *cluster.unfit)
+    failed_here = {
+        without_instance_number(failure.resource)
+        for failure in failures
+        if failure.node.lower() in own_names
+    }
+    networks = _networks_of(interfaces) if isinstance(routes, Unknown) else routes
+    origin = "ip addr" if isinstance(routes, Unknown) else "ip route"
     for vip in floating_addresses(pacemaker):
-        problem = find_vip_fault(vip, interfaces, routes)
+        problem = find_vip_fault(vip, interfaces, networks)
         if (
             problem is None
             or vip.is_lvs_real_server
@@ -109,11 +119,27 @@ def vip_outside_subnets(
             continue
         if is_banned_here(vip.resource):
             continue
+        if isinstance(routes, Unknown) and vip.resource.id not in failed_here:
+            # A route can lead to a network in which the node has no address.
+            yield Unchecked(f"whether this node has a route to '{vip.resource.id}'", vip.ip.at)
+            continue
         yield Finding(
             f"'{vip.resource.id}': {problem.message}",
             vip.ip.at if vip.nic is None else vip.nic.at,
-            (Note(evidence("ip route", problem.line), f"on {identity.hostname}"),),
+            (Note(evidence(origin, problem.line), f"on {identity.hostname}"),),
             why="the agent finds no interface: the address cannot start here",
             fix=FIX,
             about=resources(vip.resource.id),
         )
+
+
+def _networks_of(interfaces: Interfaces) -> NetworkRoutes:
+    """Returns the routes that the kernel adds for the addresses, as most bundles have no routing table."""
+    return NetworkRoutes(
+        tuple(
+            NetworkRoute(str(address.network), nic.name)
+            for nic in interfaces.interfaces
+            if nic.up and "LOOPBACK" not in nic.flags
+            for address in nic.addresses
+        )
+    )

@@ -227,3 +227,15 @@ def test_a_forgotten_node_is_no_missing_bundle(diagnose, tmp_path):
     assert "PCM032" in codes(diagnose(tmp_path)[1])
     lines = diagnose(tmp_path, format_="human")[1].splitlines()
     assert not [line for line in lines if "stale" in line and "no bundle" in line]
+
+
+@pytest.mark.parametrize("failed", [True, False])
+def test_ip_addr_tells_why_an_address_did_not_start(failed, tmp_path, diagnose):
+    """This bundle has no routing table, so only the failure proves that no route leads there."""
+    folder = unpacked("healthy-crmsh4", tmp_path)
+    for path in folder.glob("node*/cib.xml"):
+        text = path.read_text().replace("192.168.122.120", "192.168.7.120")
+        start = r'(operation_key="ClusterIP_start_0".*magic=)"0:0;(.*rc-code=)"0"'
+        path.write_text(re.sub(start, r'\1"0:1;\2"1"', text) if failed else text)
+    _, report = diagnose(folder)
+    assert codes(report).startswith("RES014 RUN044") if failed else "RES014" not in codes(report)
