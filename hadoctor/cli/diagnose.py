@@ -234,7 +234,7 @@ FindingTexts = Mapping[object, str]
 def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
     """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
     diagnosis."""
-    collector = Collector(options, on)
+    collector = Collector(options, on, account=True)
     destinations = parse_outputs(options)
     human = options.format == "human"
     redraw = human and sys.stdout.isatty()

@@ -18,6 +18,9 @@ from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.inputs.language import read_bytes, reason, saved_facts_in
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.snapshots import with_recent_log
+from hadoctor.command import sh
+from hadoctor.diagnosis.account import with_transition
 from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.serialize import LoadError
@@ -26,6 +29,7 @@ from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.survey import NodeResult
+    from hadoctor.collect.remote.world import Remote
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.engine import Report
     from hadoctor.repair.plan import Plan
@@ -35,12 +39,18 @@ class Collector:
     """Collects snapshots and diagnoses them, as often as needed and always with the same rules.
 
     `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
-    node."""
+    node. With `account`, it also reads the incidents of live nodes and the running transition, which
+    repairs do not need."""
 
     def __init__(
-        self, options: Options, on: Sequence[str] | None = None, bundles: Sequence[str] = ()
+        self,
+        options: Options,
+        on: Sequence[str] | None = None,
+        bundles: Sequence[str] = (),
+        *,
+        account: bool = False,
     ) -> None:
-        self.options, self.on, self.bundles = options, on, bundles
+        self.options, self.on, self.bundles, self.account = options, on, bundles, account
         config, self.rules = load_config_and_rules(options)
         self.settings = config.settings()
 
@@ -53,7 +63,19 @@ class Collector:
             diagnosis = self._apply_rules(self._snapshot_this_node(progress, thorough))
         else:
             diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
-        return self._with_upgrade(diagnosis)
+        return self._with_upgrade(self._with_transition(diagnosis) if self.account else diagnosis)
+
+    def _with_transition(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Adds the running transition to a diagnosis, and the command that shows its recent incident."""
+        account = with_transition(diagnosis.report.account, diagnosis.snapshots)
+        on = self.on
+        node_options = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
+        command = sh("hadoctor history {}", node_options).strip()
+        # The report on files shows their incidents in full.
+        recent = f"{account.recent}: {command}" if account.recent and not self.bundles else ""
+        return diagnosis._replace(
+            report=diagnosis.report._replace(account=account._replace(recent=recent))
+        )
 
     def _with_upgrade(self, diagnosis: Diagnosis) -> Diagnosis:
         """Adds the result of the upgrade check to a diagnosis, if --target names a distribution."""
@@ -100,6 +122,9 @@ class Collector:
         else:
             with showing_progress("checking the node"):
                 probed = run_probes()
+        if self.account:
+            with showing_progress("reading the logs"):
+                probed = probed._replace(node=with_recent_log(world, probed.node))
         if thorough:
             from hadoctor.collect.probe.inventory import with_inventory
 
@@ -116,9 +141,11 @@ class Collector:
         from hadoctor.cli.all_nodes import poll_all_nodes
         from hadoctor.collect.remote.survey import run_all_probes
 
-        survey = poll_all_nodes(
-            on, self._preload, partial(run_all_probes, thorough=thorough), earlier
-        )
+        def poll(world: Remote) -> NodeSnapshot:
+            node = run_all_probes(world, thorough=thorough)
+            return with_recent_log(world, node) if self.account else node
+
+        survey = poll_all_nodes(on, self._preload, poll, earlier)
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.snapshots import Snapshots, make_member
 
@@ -141,7 +168,6 @@ class Collector:
     def _diagnose_files(self) -> Diagnosis:
         from hadoctor.collect.inputs.language import read_stdin
         from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
-        from hadoctor.diagnosis.changes import history_of_bundles
         from hadoctor.diagnosis.pasted_nodes import read_inputs
 
         if "-" in self.bundles and sys.stdin.isatty():
@@ -160,10 +186,10 @@ class Collector:
         try:
             with showing_progress("reading the bundles"):
                 bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
-                history = history_of_bundles(bundled)
         except UnrelatedError as error:
             fail(str(error), Exit.USAGE)
-        return self._apply_rules(bundled)._replace(history=history)
+        diagnosis = self._apply_rules(bundled)
+        return diagnosis._replace(history=diagnosis.report.account.history)
 
 
 def run_diagnose(
@@ -173,14 +199,12 @@ def run_diagnose(
     compare: str | None = None,
 ) -> NoReturn:
     destinations = parse_outputs(options)
-    collector = Collector(options, on, bundles)
+    collector = Collector(options, on, bundles, account=True)
     if compare is None:
         diagnosis = collector.poll(progress=True)
     else:
         saved = read_saved_facts(compare)
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
-    if not bundles:
-        diagnosis = diagnosis._replace(recent=_recent_incidents_note(diagnosis, on))
     # The first field of a destination is its format.
     for_people = "human" in (options.format, *(destination[0] for destination in destinations))
     plan = (
@@ -201,20 +225,6 @@ def run_diagnose(
             _without_expected_gaps(diagnosis.report) if bundles else diagnosis.report, options
         )
     )
-
-
-def _recent_incidents_note(diagnosis: Diagnosis, on: Sequence[str] | None) -> str:
-    """Returns a note on recent incidents, with the command that shows them. It is empty if something is
-    wrong now, so that the user attends to that first."""
-    from hadoctor.command import sh
-    from hadoctor.diagnosis.changes import describe_recent_incident
-    from hadoctor.diagnosis.graph import is_current_problem
-
-    if any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
-        return ""
-    incidents = describe_recent_incident(diagnosis.snapshots.members)
-    node_options = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
-    return incidents and f"{incidents}: " + sh("hadoctor history {}", node_options).strip()
 
 
 def _without_expected_gaps(report: Report) -> Report:

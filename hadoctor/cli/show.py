@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import os
 import sys
-from functools import partial
 from typing import Annotated
 
 import typer
@@ -121,10 +120,12 @@ def _print_local_facts(*, probe: bool) -> None:
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.collect.probe.node import ask
+    from hadoctor.collect.snapshots import with_recent_log
 
     world = Machine(one_look=True)
     with counting_progress() as advance:
-        node = with_inventory(world, ask(world, advance, sending=probe).node)
+        node = with_recent_log(world, ask(world, advance, sending=probe).node)
+        node = with_inventory(world, node)
     sys.stdout.write(dump(node) + "\n")
 
 
@@ -132,10 +133,13 @@ def _save_all_facts(on: list[str], folder: str) -> None:
     from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
     from hadoctor.collect.inputs.snapshot import dump
     from hadoctor.collect.remote.survey import run_all_probes
+    from hadoctor.collect.snapshots import with_recent_log
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
-    survey = poll_all_nodes(on, poll=partial(run_all_probes, thorough=True))
+    survey = poll_all_nodes(
+        on, poll=lambda world: with_recent_log(world, run_all_probes(world, thorough=True))
+    )
     paths = {result.name: os.path.join(folder, f"{result.name}.json") for result in survey.visits}
     try:
         os.makedirs(folder, 0o700, exist_ok=True)

@@ -23,6 +23,7 @@ from hadoctor.cli.options import (
 )
 from hadoctor.cli.output import use_color
 from hadoctor.cli.terminal import showing_progress
+from hadoctor.diagnosis.account import latest_incident
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.node_names import NodeNames
@@ -298,8 +299,7 @@ def _latest_incident(
     names = (
         {member.id for member in resource.walk()} if resource else {without_instance_number(name)}
     )
-    for incident in reversed(history.incidents):
-        resources = {*incident.resources, *(outage.resource for outage in incident.outages)}
-        if names & resources or _resolve_name(name, [incident.node or "", *incident.fenced]):
-            return report.PastIncident(history, incident, named=True)
-    return report.PastIncident(history, None, bool(_resolve_name(name, history.nodes)))
+    incident = latest_incident(history, [name], names)
+    return report.PastIncident(
+        history, incident, bool(incident or _resolve_name(name, history.nodes))
+    )

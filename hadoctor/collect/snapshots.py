@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, subjects
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, subjects
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import Unreachable
 from hadoctor.facts.node.cluster import FailedOn
+from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Paths, group_peers
 from hadoctor.facts.subject import Input, Subject
@@ -18,6 +20,7 @@ from hadoctor.target import Targets
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
+    from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.survey import NodeResult
 
 
@@ -124,6 +127,35 @@ def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) 
     """Returns the local node alone. The names of its sources have no prefix, and its findings name no
     node."""
     return Snapshots((Member(node.name, tuple(subjects(node, targets)), targets),), seconds=seconds)
+
+
+RECENT_LOG_TIMEOUT = 10.0
+RECENT_SECONDS = 3600.0
+"""For how long an incident that is over is still explained, and how much of the logs is read before one."""
+
+
+def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
+    """Returns the node with the events that explain its incidents, if it shows trouble or has just had
+    some."""
+    from hadoctor.collect.probe.gather import Probe, gather
+    from hadoctor.collect.probe.node import troubled
+
+    log = node.facts.get(Log)
+    if not isinstance(log, Log):
+        return node
+    signs = [event.time for event in log.events if event.kind in TROUBLE_KINDS]
+    is_recent = max(signs, default=0.0) > log.now - RECENT_SECONDS
+    if not (is_recent or troubled(node.facts)):
+        return node
+    from hadoctor.collect.logs import read_recent_log
+
+    # A node may have been down for days. If it is this one, its daemons have logged nothing since.
+    departures = (event.time for event in log.events if event.kind == "lost" or not log.running)
+    latest = max(filter(None, (*signs, *departures)), default=log.now)
+    since = min(latest, log.now) - RECENT_SECONDS
+    probe = Probe(RecentLog, "recent log", partial(read_recent_log, since))
+    found = gather(world, [probe], timeout=RECENT_LOG_TIMEOUT).facts
+    return node._replace(facts={**node.facts, **mask_messages(node._replace(facts=found)).facts})
 
 
 class Roster:

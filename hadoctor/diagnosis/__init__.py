@@ -6,6 +6,7 @@
 * `graph` says which condition leads to which, and finds the nodes and conditions of each finding.
 * `causes` arranges the findings as root causes with their consequences.
 * `advice` rewrites the next step of a finding with what is known about the whole cluster.
+* `account` joins the causes with the incidents in the logs, and says what the cluster is doing now.
 * `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
   nodes, which `compare` finds.
 * `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.

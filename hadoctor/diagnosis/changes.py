@@ -1,31 +1,27 @@
 """Adds hints to each current problem: what changed before it, who set it on purpose, and how its node
-differs from the healthy ones. Also finds past incidents to mention in a diagnosis."""
+differs from the healthy ones."""
 
 from __future__ import annotations
 
-import os
 import time
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.defect import STOP_INTENTS, Intent
+from hadoctor.diagnosis.account import bundle_paths as bundle_paths
+from hadoctor.diagnosis.account import main_incident as main_incident
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, count_urgent, is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import LOOKBACK_SECONDS
 from hadoctor.facts.node.changes import Changes, Origin
-from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.gaps import timed_out
-from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Hint, HintKind, Reported
 from hadoctor.phrase import listed
 
 if TYPE_CHECKING:
-    from hadoctor.collect.snapshots import Member
-    from hadoctor.diagnosis.history.incident import History, Incident
+    pass
 
 
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
@@ -50,6 +46,8 @@ def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
 def is_deliberate(cause: Cause) -> bool:
     """Returns whether a person has set the cause on purpose, so that no other change or difference is
     needed to explain it."""
+    if cause.incident and cause.incident.is_orderly and not causal_role(cause.finding).causes:
+        return True
     return bool(cause.finding.finding.intents) and any(
         hint.kind is HintKind.ORIGIN for hint in cause.leads
     )
@@ -172,90 +170,3 @@ def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
         else cause
         for n, cause in enumerate(causes)
     ]
-
-
-# Past incidents in the logs that were collected for a diagnosis.
-
-INCIDENT_SIGNS = {
-    "fenced": "{target} was fenced",
-    "sbd": "{node} was fenced",
-    "not fenced": "fencing of {target} failed",
-    "left": "{node} lost contact with another node",
-    "failed": "'{resource}' failed on {where}",
-}
-"""The kinds of log events that show an incident, with their descriptions; the most severe first."""
-TROUBLE_KINDS = {
-    *INCIDENT_SIGNS,
-    "decided",
-    "token",
-    "paused",
-    "killed",
-    "out-of-memory",
-    "corosync-lost",
-}
-"""The kinds of log events that make it worthwhile to search a bundle for incidents."""
-
-
-def history_of_bundles(snapshots: Snapshots) -> History | None:
-    """Returns the incidents in the bundles, or None if there are none or their facts show no sign of any.
-
-    The bundles are read again, because a snapshot keeps too little of the logs to find the cause."""
-    logs = (member.facts.get(Log) for member in snapshots.members)
-    if not any(
-        event.kind in TROUBLE_KINDS for log in logs if isinstance(log, Log) for event in log.events
-    ):
-        return None
-    from hadoctor.collect.logs import read_log_files
-    from hadoctor.collect.logs.hosts import ALL_TIME
-    from hadoctor.diagnosis.history.run import history_of_period
-
-    history = history_of_period(read_log_files(bundle_paths(snapshots)), ALL_TIME, time.time())
-    return history if history.incidents else None
-
-
-def bundle_paths(snapshots: Snapshots) -> list[str]:
-    """Returns the paths of the bundles that were used, except pipes, which cannot be read twice."""
-    paths = dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
-    return [path for path in paths if os.path.isfile(path) or os.path.isdir(path)]
-
-
-def main_incident(history: History) -> Incident:
-    """Returns the latest incident, unless one in the days before it involved fencing: then the latest of
-    those."""
-    latest = [
-        incident
-        for incident in history.incidents
-        if incident.end >= history.incidents[-1].start - LOOKBACK_SECONDS
-    ]
-    return max(reversed(latest), key=lambda incident: bool(incident.fenced))
-
-
-def describe_recent_incident(members: Sequence[Member]) -> str:
-    """Returns a line with the most severe sign of an incident on live nodes and its age, or an empty
-    string.
-
-    The line names no cause, because a diagnosis does not read the log lines that would show it."""
-    worst = min((sign for member in members for sign in _incident_signs(member)), default=None)
-    # `worst` is (rank, age, description).
-    return f"{worst[2]} {ago(worst[1])}" if worst else ""
-
-
-def _incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
-    """Yields the rank, the age in seconds and the description of each recent sign of an incident on a
-    node."""
-    log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
-    if not isinstance(log, Log):
-        return
-    events = [
-        (event.kind, event.time, event.values)
-        for event in log.events
-        if event.kind in INCIDENT_SIGNS
-    ]
-    # A fenced node does not log its own fencing, but gets the fencing history from the other nodes.
-    for fence_event in fencing.events if isinstance(fencing, FenceHistory) else ():
-        if fence_event.took_down:
-            events.append(("fenced", fence_event.time or 0, {"target": fence_event.target}))
-    for kind, event_time, values in events:
-        if event_time > log.now - LOOKBACK_SECONDS:
-            words = INCIDENT_SIGNS[kind].format_map(defaultdict(str, values, node=member.name))
-            yield list(INCIDENT_SIGNS).index(kind), log.now - event_time, words

@@ -52,7 +52,8 @@ def diagnose(
     paths = tuple("-" if path == STDIN else path for path in with_cib)
     nodes = tuple(pasted_members(parts, targets, current_time))
     snapshots = Snapshots(nodes, unreadable=tuple(unreadable), paths=paths)
-    report = run.diagnose(snapshots, rules, settings).report
+    history = _pasted_history(parts, nodes, current_time)
+    report = run.diagnose(snapshots, rules, settings, history).report
     causes = tuple(
         with_pasted_sources(cause, parts) for cause in sorted(report.causes, key=_display_order)
     )
@@ -73,9 +74,7 @@ def diagnose(
     if not causes:
         report = report._replace(inputs=(*report.inputs, *_reasons_for_doubt(parts)))
     pasted = Pasted(recognised, commands_to_request(causes, parts))
-    return run.Diagnosis(
-        report, snapshots._replace(pasted=pasted), _pasted_history(parts, nodes, current_time)
-    )
+    return run.Diagnosis(report, snapshots._replace(pasted=pasted), _unless_vague(history))
 
 
 NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this is normal"
@@ -110,17 +109,18 @@ def _pasted_history(
         if isinstance(log, Log)
         for complaint in log.complaints
     )
-    result = build_history([log._replace(names=names) for log in node_logs], complete)
-    # With only a selection of lines, an incident of unknown cause would just repeat a finding, and a
-    # shutdown that looks orderly may have followed a fatal error. So these are only kept if a node was
-    # fenced.
+    history = build_history([log._replace(names=names) for log in node_logs], complete)
+    return history if history.incidents else None
+
+
+def _unless_vague(history: History | None) -> History | None:
+    """Returns the history, or None if no incident is worth showing.
+
+    With only a selection of lines, an incident of unknown cause would just repeat a finding, and a shutdown
+    that looks orderly may have followed a fatal error. So these only count if a node was fenced."""
     vague = Trigger.UNKNOWN, Trigger.SHUT_DOWN
-    incidents = tuple(
-        incident
-        for incident in result.incidents
-        if incident.fenced or incident.trigger not in vague
-    )
-    return result._replace(incidents=incidents) if incidents else None
+    incidents = history.incidents if history else ()
+    return history if any(one.fenced or one.trigger not in vague for one in incidents) else None
 
 
 def _display_order(cause: Cause) -> tuple[bool, bool]:

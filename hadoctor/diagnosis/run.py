@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_file_of
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
+from hadoctor.diagnosis.account import find_history, with_incidents
 from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_ssh_explained
 from hadoctor.diagnosis.causes import group_by_cause
 from hadoctor.diagnosis.changes import with_changes, with_differences
@@ -48,8 +49,11 @@ class Diagnosis(NamedTuple):
     snapshots: Snapshots
     history: History | None = None
     """The incidents in bundles or pasted logs, if there are any."""
-    recent: str = ""
-    """For live nodes: a line about their latest incident."""
+
+    @property
+    def recent(self) -> str:
+        """Returns a line about an incident of live nodes that no finding describes."""
+        return self.report.account.recent
 
     @property
     def facts(self) -> Facts:
@@ -57,9 +61,11 @@ class Diagnosis(NamedTuple):
         return self.snapshots.members[0].facts
 
 
-def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> Diagnosis:
+def diagnose(
+    snapshots: Snapshots, rules: RuleSelection, settings: Settings, history: History | None = None
+) -> Diagnosis:
     """Returns the diagnosis of a cluster. An unreachable node is reported as an input that could not be
-    read."""
+    read. `history` has the incidents, if they are not in the logs of the snapshots."""
     members = snapshots.members
     inputs = [source for node in members for source in node.inputs]
     inputs += (Input(host.name, "node", host.why) for host in snapshots.unreachable)
@@ -72,7 +78,7 @@ def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> 
         inputs, *options, per_node=True, routes=routes, source=_source_arguments(snapshots)
     )
     report = report._replace(findings=_reconciled(report.findings))
-    report = explain_report(without_outdated_cibs(report, members), snapshots)
+    report = explain_report(without_outdated_cibs(report, members), snapshots, history)
     report = report._replace(
         inputs=(*report.inputs, *snapshots.unreadable),
         skipped=(*report.skipped, *_undecided_checks(report, members)),
@@ -116,15 +122,16 @@ def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
     )
 
 
-def explain_report(report: Report, snapshots: Snapshots) -> Report:
-    """Returns the report with its findings arranged as causes, including advice and hints."""
+def explain_report(report: Report, snapshots: Snapshots, history: History | None = None) -> Report:
+    """Returns the report with its findings arranged as causes, including incidents, advice and hints."""
     roster = Roster(snapshots.members, [host.name for host in snapshots.unreachable])
     causes, infos = group_by_cause(report.findings, roster)
     causes = [with_advice(cause, snapshots) for cause in causes]
+    causes, account = with_incidents(causes, history or find_history(snapshots), snapshots, roster)
     causes = with_differences(with_changes(causes, snapshots), snapshots)
     causes = [with_likely_cause(cause, snapshots) for cause in causes]
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
-    return report._replace(findings=findings, causes=tuple(causes))
+    return report._replace(findings=findings, causes=tuple(causes), account=account)
 
 
 def without_outdated_cibs(report: Report, members: Sequence[Member]) -> Report:
@@ -216,7 +223,8 @@ def with_causes(report: Report) -> Report:
         *infos,
         *per_cluster.get(None, ()),
     )
-    return report._replace(findings=findings, causes=causes, skipped=skipped)
+    account = parts[0].account if len(parts) == 1 else report.account
+    return report._replace(findings=findings, causes=causes, skipped=skipped, account=account)
 
 
 def _saved_members(report: Report) -> Iterator[Member]:

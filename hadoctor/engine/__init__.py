@@ -29,9 +29,11 @@ if TYPE_CHECKING:
     from hadoctor.collect.inputs.folders import Unread
     from hadoctor.facts import Missing
     from hadoctor.facts.invariants import Health
+    from hadoctor.facts.logs.incidents import History, Incident
     from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.finding import Comparison, Finding, Hint
+    from hadoctor.scheduler.transition import ClusterAction
     from hadoctor.scheduler.verdict import Verdict
 
 __all__ = ["Report"]
@@ -90,10 +92,28 @@ class Cause(NamedTuple):
     """The consequences of the finding, the most severe first."""
     leads: tuple[Hint, ...] = ()
     """Hints at what is behind the finding, the most informative first."""
+    incident: Incident | None = None
+    """The incident in the logs whose effects the findings show."""
 
     @property
     def findings(self) -> tuple[Reported, ...]:
         return self.finding, *self.follows
+
+
+class Account(NamedTuple):
+    """What has happened in a cluster, and what it is doing now. See `diagnosis/account.py`."""
+
+    incident: Incident | None = None
+    """The incident behind the first cause that has one, or else the main one of `history`."""
+    history: History | None = None
+    recent: str = ""
+    """A line about an incident that no finding describes."""
+    headline: str = ""
+    """A line about the running transition, or about a node that was lost a moment ago."""
+    lost: tuple[str, ...] = ()
+    """The nodes that the headline is about."""
+    moves: tuple[ClusterAction, ...] = ()
+    """The actions on services that are under way or planned."""
 
 
 class Change(NamedTuple):
@@ -200,6 +220,8 @@ class Report(NamedTuple):
     """The result of the upgrade check, if the target is a distribution."""
     health: Health | None = None
     """The state of the invariants of a healthy cluster, if nodes were examined."""
+    account: Account = Account()
+    """For the nodes of one cluster: its last incident and its running transition."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterable, Iterator
 from enum import Enum
 from typing import TYPE_CHECKING, Any, TextIO
 
-from hadoctor.engine import Cause, Report
+from hadoctor.engine import Account, Cause, Report
 from hadoctor.engine.judge import duplicate_key
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Reported, Severity
@@ -19,6 +19,7 @@ from hadoctor.target import dotted
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Skipped
+    from hadoctor.facts.logs.incidents import History, Incident
     from hadoctor.finding import Finding, Hint
     from hadoctor.scheduler.verdict import Placement, Verdict
 
@@ -62,6 +63,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         **_invariants_field(report),
         **_source_fields(diagnosis),
         **_incidents_field(diagnosis),
+        **_account_field(report.account),
         **_clusters_field(report),
         "findings": list(finding_objects(report.findings, report.causes)),
         **_uncounted_field(report),
@@ -143,6 +145,28 @@ def _incidents_field(diagnosis: Diagnosis | None) -> dict[str, Any]:
     from hadoctor.report.history import incident_objects
 
     return {"incidents": incident_objects(diagnosis.history) if diagnosis.history else []}
+
+
+def _account_field(account: Account) -> dict[str, Any]:
+    """Returns the `account` field, if the cluster has had an incident or is in a transition."""
+    if not any(account):
+        return {}
+    fields = {
+        "headline": account.headline or None,
+        "lost": list(account.lost),
+        "moves": [{**move._asdict(), "origin": move.origin or None} for move in account.moves],
+        "incident": account.incident and _incident_object(account.incident, account.history),
+        "recent": account.recent or None,
+    }
+    return {"account": fields}
+
+
+def _incident_object(incident: Incident, history: History | None = None) -> dict[str, Any]:
+    """Returns an incident as `hadoctor history` writes it. Without a history, its times are in UTC."""
+    from hadoctor.facts.logs.incidents import History
+    from hadoctor.report.history import incident_object
+
+    return incident_object(incident, history or History((), (), 0, 0))
 
 
 def _compared_field(report: Report) -> dict[str, Any]:
@@ -280,10 +304,14 @@ def _cluster_verdict(verdict: Verdict) -> dict[str, Any]:
 def finding_objects(
     findings: Iterable[Reported], causes: Iterable[Cause] = ()
 ) -> Iterator[dict[str, Any]]:
-    hints = {id(cause.finding): cause.leads for cause in causes}
+    by_finding = {id(cause.finding): cause for cause in causes}
     for reported in findings:
-        hint_objects = [hint_object(hint) for hint in hints.get(id(reported), ())]
-        yield {**finding_object(reported), **({"leads": hint_objects} if hint_objects else {})}
+        fields, cause = finding_object(reported), by_finding.get(id(reported))
+        if cause and cause.leads:
+            fields["leads"] = [hint_object(hint) for hint in cause.leads]
+        if cause and cause.incident:
+            fields["incident"] = _incident_object(cause.incident)
+        yield fields
 
 
 def hint_object(hint: Hint) -> dict[str, Any]:

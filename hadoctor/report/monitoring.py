@@ -51,7 +51,8 @@ def line(status: PluginState, text: str) -> str:
 
 def _text(report: Report, status: PluginState) -> str:
     if status is PluginState.OK:
-        return "; ".join(filter(None, ("no errors or warnings", uncounted_total(report))))
+        parts = "no errors or warnings", report.account.headline, report.account.recent
+        return "; ".join(filter(None, (*parts, uncounted_total(report))))
     if status is PluginState.UNKNOWN:
         return _gaps(report)[0]
     levels = (Severity.ERROR, Severity.WARNING)
@@ -62,7 +63,10 @@ def _text(report: Report, status: PluginState) -> str:
         report.findings,
         key=lambda reported: (reported.severity, reported.finding.blocks is not None),
     )
-    return f"{counts}: {worst}"
+    # The likeliest cause is named instead, unless it has nothing to do with the state.
+    first = report.causes[0].findings if report.causes else ()
+    named = first[0] if any(one.severity is worst.severity for one in first) else worst
+    return f"{counts}: " + "; ".join(filter(None, (report.account.headline, str(named))))
 
 
 def _gaps(report: Report) -> list[str]:
@@ -89,6 +93,17 @@ def render_prometheus(report: Report, stream: TextIO) -> None:
     if report.uncounted:
         number = len(report.uncounted.findings)
         gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
+    if report.causes:
+        first = report.causes[0]
+        trigger = first.incident.trigger.value if first.incident else ""
+        labels = f'{{code="{first.finding.code}",trigger="{trigger}"}}'
+        gauge("first_cause", "The likeliest cause, and what began its incident.", {labels: 1})
+    if incident := report.account.incident:
+        start = {f'{{trigger="{incident.trigger.value}"}}': int(incident.start)}
+        gauge("incident_timestamp_seconds", "When the last incident began.", start)
+    if report.account.headline:
+        moves = {"": len(report.account.moves)}
+        gauge("transition_actions", "Actions on services that are under way or planned.", moves)
     gauge("skipped_checks", "Checks that were skipped.", {"": len(report.skipped)})
     gauge("complete", "0 if an input, a rule or an essential probe failed.", {"": int(complete)})
     gauge("last_run_timestamp_seconds", "When this report was written.", {"": int(time.time())})

@@ -9,7 +9,7 @@ from hadoctor.cli import main
 from hadoctor.cli.observe import Collector
 from hadoctor.collect.inputs.snapshot import load
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
-from hadoctor.diagnosis.changes import describe_recent_incident, main_incident
+from hadoctor.diagnosis.account import describe_recent_incident, main_incident
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
@@ -61,15 +61,15 @@ def test_the_latest_sign_on_live_nodes(members, expected):
 
 
 @pytest.mark.parametrize(
-    ("state", "options", "told"),
+    ("state", "options"),
     [
-        ("healthy", "", True),
-        ("healthy", " --all", True),
-        ("healthy", " --on n1,n2", True),
-        ("address-taken", " --all", False),
+        ("healthy", ""),
+        ("healthy", " --all"),
+        ("healthy", " --on n1,n2"),
+        ("address-taken", " --all"),
     ],
 )
-def test_one_line_unless_something_is_wrong_now(state, options, told, monkeypatch, capsys):
+def test_one_line_for_an_incident_that_is_over(state, options, monkeypatch, capsys):
     def run(*events):
         nodes = {name: load(json.dumps(one).encode()) for name, one in recorded(state).items()}
         nodes["n1"].facts[Log] = Log(events=events, now=NIGHT)
@@ -85,7 +85,7 @@ def test_one_line_unless_something_is_wrong_now(state, options, told, monkeypatc
     (usual, without), (code, text) = run(), run(FENCED)
     line = f"n2 was fenced 40 min ago: hadoctor history{options}\n"
     assert (code, text.replace(line, "")) == (usual, without)
-    assert (line in text) == told
+    assert line in text
 
 
 @pytest.mark.parametrize(("days", "index"), [(1, 0), (4, 1)])

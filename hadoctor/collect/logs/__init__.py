@@ -35,9 +35,10 @@ from hadoctor.collect.probe.tasks import OldLogs, read_old_logs
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import search_keys
-from hadoctor.facts.logs.events import NodeLog, read_events
+from hadoctor.facts.logs.events import NodeLog, find_complaints, may_hide_events, read_events
 from hadoctor.facts.logs.records import MONTH, Record, parse_stamp, stated_zone
 from hadoctor.facts.logs.scan import Scanner, has_times
+from hadoctor.facts.node.log import Log, RecentLog
 from hadoctor.model.distributions import settings_files
 
 
@@ -272,7 +273,6 @@ class _LogReader:
         """Reads the log lines in a file of saved facts."""
         from hadoctor.collect.inputs import snapshot
         from hadoctor.collect.inputs.language import SIZE_MAX
-        from hadoctor.facts.node.log import Log
         from hadoctor.facts.serialize import LoadError
 
         data = bytearray()
@@ -284,6 +284,11 @@ class _LogReader:
             node = snapshot.load(bytes(data))
         except LoadError as error:
             raise UnpackError(str(error)) from error
+        if isinstance(recent := node.facts.get(RecentLog), RecentLog):
+            self.saved.append(recent.of_node(node.name))
+            self.gaps.append(f"{name}: saved facts have only the log lines of the latest trouble")
+            self.done.add(self._input)
+            return
         log = node.facts.get(Log)
         if not isinstance(log, Log) or not log.events:
             raise UnpackError(
@@ -387,10 +392,12 @@ class LiveLogs(NamedTuple):
 
 def fetch_logs(period: Period, world: World) -> NodeSnapshot:
     """Fetches the logs of a running node, as a snapshot with `LiveLogs` as its only fact. No probe runs."""
+    return _fetch_logs(world, *period.to_read(time.time(), live=True))
+
+
+def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
     settings = [CONF_PATH, *settings_files("pacemaker")]
-    logs = world.on_node(
-        read_old_logs, search_keys(), settings, *period.to_read(time.time(), live=True)
-    )
+    logs = world.on_node(read_old_logs, search_keys(), settings, since, until)
     conf, host = world.reads([CONF_PATH, "/proc/sys/kernel/hostname"], 1024 * 1024)
     name = "unnamed" if isinstance(host, Unknown) else host.decode("utf-8", "replace").strip()
     answer = LiveLogs(logs, {} if isinstance(conf, Unknown) else node_names(conf))
@@ -417,3 +424,20 @@ def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
             failures.append(f"{name}: found no log line in this period")
     node_logs = sort_by_node(logs, names, time.time())
     return node_logs._replace(gaps=[*failures, *notes, *node_logs.gaps], incomplete=bool(failures))
+
+
+MAX_RECENT_EVENTS = 5000
+
+
+def read_recent_log(since: float, world: World) -> RecentLog | Unknown:
+    """Returns the events in the logs of a running node from the time `since` on."""
+    node = _fetch_logs(world, since, 0)
+    logs = join_live_logs({node.name: node})
+    # A central syslog may have the lines of other nodes, too.
+    log = max(logs.nodes, key=lambda log: (log.node == node.name, len(log.events)), default=None)
+    if log is None:
+        return Unknown("; ".join(logs.gaps))
+    events = log.events[-MAX_RECENT_EVENTS:]
+    has_gaps = logs.incomplete or logs.skipped or events != log.events
+    complete = not has_gaps and not any(map(may_hide_events, find_complaints(log.records)))
+    return RecentLog(events, log.covered, log.zone, log.names, complete)

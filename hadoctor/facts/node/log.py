@@ -10,10 +10,15 @@ from typing import NamedTuple
 
 from hadoctor.facts.compared import VARYING, compared, varying
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
-from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, Event
+from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, CoveredPeriod, Event, NodeLog
 
 SAME_EVENT_SECONDS = 5.0
 """Seconds within which all daemons log the same event."""
+TROUBLE_KINDS = frozenset(
+    {"fenced", "sbd", "not fenced", "decided", "left", "token", "paused"}
+    | {"failed", "killed", "out-of-memory", "corosync-lost"}
+)
+"""The kinds of events that make it worthwhile to search the logs for an incident."""
 
 
 class Symptom(NamedTuple):
@@ -164,6 +169,23 @@ class Log(NamedTuple):
         return next(
             (down for down in self.downs if (down.nodeid, down.link) == (nodeid, link)), None
         )
+
+
+@varying
+class RecentLog(NamedTuple):
+    """The events that `hadoctor history` reads, from shortly before a node's trouble began. A node without
+    trouble lacks this fact."""
+
+    events: tuple[Event, ...] = ()
+    covered: tuple[CoveredPeriod, ...] = ()
+    zone: int | None = None
+    names: Mapping[str, str] = {}
+    """These four fields are those of `NodeLog`."""
+    complete: bool = True
+    """False if lines may be missing or were not understood."""
+
+    def of_node(self, node: str) -> NodeLog:
+        return NodeLog(node.partition(".")[0], self.events, self.covered, self.zone, self.names)
 
 
 @compared(

@@ -91,6 +91,10 @@ def document(
             ("plain", describe_recognised(pasted)),
             *(("warning", text) for text in requests_for_output(pasted)),
         ]
+    if report.account.headline:
+        # What the cluster is doing comes first, but a healthy cluster may be moving resources too.
+        others.insert(0, (tone, headline))
+        tone, headline = tone if tone == "error" else "warning", report.account.headline
     when = (
         describe_collection_time(diagnosis)
         if diagnosis and used_origins(diagnosis)
@@ -109,7 +113,8 @@ def document(
     )
     pictures = [picture(cluster, _severity_by_resource(report, cluster)) for cluster in clusters]
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
-    incident = incident_section(diagnosis.history) if diagnosis and diagnosis.history else ""
+    history = diagnosis.history if diagnosis and pasted else report.account.history
+    incident = incident_section(history, report.account.incident) if history else ""
     cards, infos = findings.cards(sections)
     appendix = join(infos, *_background(report, diagnosis))
     main: list[str]

@@ -7,7 +7,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor import __version__
-from hadoctor.diagnosis.changes import main_incident
+from hadoctor.diagnosis.account import main_incident
 from hadoctor.diagnosis.history.incident import History, Incident, Line
 from hadoctor.report.history import words
 from hadoctor.report.history.terminal import TITLE
@@ -232,13 +232,14 @@ def document(report: HistoryReport) -> str:
     return page(f"hadoctor: {headline}", header, tag("section", *parts, class_="wide"))
 
 
-def incident_section(history: History) -> Html:
-    """Returns the section about incidents for the page of a diagnosis."""
+def incident_section(history: History, incident: Incident | None) -> Html:
+    """Returns the section about incidents for the page of a diagnosis, with `incident` in front."""
+    chosen = incident if incident and incident in history.incidents else main_incident(history)
     return tag(
         "section",
         tag("h3", TITLE.capitalize(), class_="dim"),
         bullets(map(words.describe_skew, history.skews), "warning"),
-        _chosen_and_others(history.incidents.index(main_incident(history)) + 1, history),
+        _chosen_and_others(history.incidents.index(chosen) + 1, history),
         tag("p", words.describe_clock(history), class_="dim"),
         class_="wide",
     )

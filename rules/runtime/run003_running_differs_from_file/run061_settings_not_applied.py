@@ -110,7 +110,7 @@ def settings_not_applied(
             ],
             why=why,
             fix=Fix(
-                _remedy(all(change.reloadable for change in changes), proxmox),
+                _remedy(max(change.needs for change in changes), proxmox),
                 (),
                 Applicability.GUIDED,
             ),
@@ -141,13 +141,19 @@ def _place_of(difference: Difference, running: RunningMap) -> Span:
     return evidence("ss -a -u -n -p", f"corosync: port {difference.running}")
 
 
-def _remedy(reloadable: bool, proxmox: Proxmox) -> str:
+def _remedy(needs: Needs, proxmox: Proxmox) -> str:
     distribute = (
         f"save it as {PROXMOX_CONF} with a higher config_version"
         if proxmox.present
         else "copy it to all nodes"
     )
-    if reloadable:
-        return f"if the file is right, {distribute}, then run corosync-cfgtool -R once, on one node"
+    reload = f"if the file is right, {distribute}, then run corosync-cfgtool -R once, on one node"
+    if needs <= Needs.DEVICE_RESTART:
+        return reload + ", and restart corosync-qdevice on each" * (needs is Needs.DEVICE_RESTART)
     precaution = f"; before that, {PAUSE_HA}" if proxmox.present else ""
-    return f"if the file is right, {distribute}, then stop corosync on all and start it again{precaution}"
+    restart = (
+        "restart the cluster software on one node after the other"
+        if needs is Needs.ROLLING_RESTART
+        else "stop corosync on all and start it again"
+    )
+    return f"if the file is right, {distribute}, then {restart}{precaution}"

@@ -8,7 +8,11 @@ from pathlib import Path
 from hadoctor.collect.logs import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
 
+from .constructed import running, say, start, stop, told
+
 FIXTURES = Path(__file__).parents[3] / "fixtures" / "history-claims"
+PLANNER = "pacemaker-schedulerd[8]:  notice: "
+CALCULATED = "Calculated transition 7, saving inputs in /var/lib/pacemaker/pengine/pe-input-7.bz2"
 
 
 def read(folder, **texts):
@@ -57,3 +61,37 @@ def test_the_history_does_not_depend_on_the_hash_seed():
     }
     (output,) = outputs
     assert "vip" in output
+
+
+def operations(at, node, task, *names, result="ok"):
+    text = "pacemaker-controld[9]:  notice: Result of {} operation for {} on {}: {}"
+    return say(at, node, *(text.format(task, name, node, result) for name in names))
+
+
+def drill(at, node):
+    timer = "systemd[1]: Started hadoctor-undo-20250301-020000-ab12.timer - /usr/bin/python3."
+    standby = f"pacemaker-attrd[3]:  notice: Setting standby[{node}]: (unset) -> on"
+    return say(at, node, timer, standby) + operations(at + 1, node, "stop", "vip")
+
+
+def test_a_restart_of_a_single_node_does_not_explain_a_later_drill(tmp_path):
+    restart = running("ash") + stop(-4, "ash") + start(0, "ash", "")
+    history = told(tmp_path, restart, operations(65, "ash", "start", "vip"), drill(70, "ash"))
+    restarted, drilled = history.incidents
+    assert (restarted.trigger.value, restarted.resources) == ("shut-down", ())
+    assert "because 'hadoctor drill' put ash on standby" in drilled.cause
+
+
+def test_failed_starts_do_not_end_in_an_ordinary_move(tmp_path):
+    (incident,) = told(
+        tmp_path,
+        operations(0, "elm", "monitor", "shop", result="not running"),
+        operations(1, "elm", "stop", "shop"),
+        operations(2, "elm", "start", "shop", result="error"),
+        operations(3, "elm", "stop", "shop"),
+        operations(4, "ash", "start", "shop", result="error"),
+        operations(5, "ash", "stop", "shop"),
+        say(129, "ash", PLANNER + " * Start      shop   ( ash )", PLANNER + CALCULATED),
+        operations(130, "ash", "start", "shop"),
+    ).incidents
+    assert "; after 130 s without service, 'shop' moved from elm to ash" in incident.cause

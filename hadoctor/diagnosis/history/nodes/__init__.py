@@ -122,6 +122,8 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
             *cause.advice,
         ),
         fenced=(node,) if _is_fenced(case, cause) else (),
+        lost=(node,),
+        absent=(node,) if _stays_out(case, cause) else (),
     )
     return ExplainedAbsence(
         case, cause, absences.with_guests(index, absence, incident, _down_by(case, cause))
@@ -161,6 +163,33 @@ def _is_fenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     return bool(case.fencing.success or case.absence.first("sbd", "fenced-alive"))
 
 
+def _stays_out(case: AbsenceCase, cause: AbsenceCause) -> bool:
+    """Returns whether the absence lasts to the end of the logs, without any attempt to start the node's
+    cluster software again."""
+    absence = case.absence
+    # Pacemaker starts its other daemons again by itself.
+    if all(
+        mark.kind == "daemon-died"
+        and not mark.event.get("fatal")
+        and mark.event.get("daemon") not in ("pacemaker", "pacemakerd")
+        for mark in absence.marks
+    ):
+        return False
+    # A node that hears of its own fencing has rejoined, but stops Pacemaker.
+    alive = absence.first("fenced-alive")
+    if cause.trigger is Trigger.CUT_OFF and not alive:
+        # A network fault outlasts a restart.
+        return not absence.rejoin
+    since = alive.time if alive else _down_by(case, cause)
+    if cause.trigger in (Trigger.SHUT_DOWN, Trigger.DAEMON_DIED) and not alive:
+        # The daemon may have been started again before the other nodes noticed anything.
+        since = min(since, absence.marks[0].time)
+    starts = "corosync", "start-refused", "pacemakerd"
+    if case.events.first(*starts, on=case.node, since=since):
+        return False
+    return bool(alive) or not absence.rejoin
+
+
 def _down_by(case: AbsenceCase, cause: AbsenceCause) -> float:
     """Returns the time by which the node was certainly down."""
     reset = case.absence.first("watchdog-reset", "sbd")
@@ -188,12 +217,15 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
         earliest = cause.start
     # A node that logged the split itself was still running, in a partition of its own.
     lost_node_view = case.split and case.split.view(case.node)
+    # A node without peers logs no rejoin. What it does after its restart is no effect of its absence.
+    is_alone = cause.trigger is Trigger.SHUT_DOWN or not (case.split or case.fencing.ordered_at)
+    returned = absence.rejoin or (case.restart if is_alone else None)
     return NodeLoss(
         incident,
         case.node,
         min(earliest, latest),
         latest,
-        absence.rejoin.time if absence.rejoin else None,
+        returned.time if returned else None,
         case.fencing.ordered_at or (cause.start if cause.reason else None),
         decision.get("cause") if decision else cause.reason,
         (case.node,) if lost_node_view else (),
@@ -432,6 +464,8 @@ def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
         advice,
         fenced,
         tuple(resource for incident in incidents for resource in incident.resources),
+        tuple(node for incident in incidents for node in incident.lost),
+        tuple(node for incident in incidents for node in incident.absent),
     )
 
 

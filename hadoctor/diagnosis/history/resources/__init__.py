@@ -17,6 +17,7 @@ from itertools import pairwise
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.history.incident import Incident, Outage, Trigger
 from hadoctor.diagnosis.history.nodes import NodeLoss
+from hadoctor.diagnosis.history.nodes.splits import format_duration
 from hadoctor.diagnosis.history.resources import steps
 from hadoctor.diagnosis.history.resources.chains import CausalChain
 from hadoctor.diagnosis.history.resources.changes import (
@@ -65,6 +66,8 @@ class IncidentFormatter:
         if not (chain.losses or chain.failures or effect):
             return None
         timeline = steps_of_chain(chain, self.services, self.failure_evidence)
+        outages, unknown_outages = self.services.outages(chain)
+        effect = effect and _downtime_clause(chain, outages) + effect
         if isinstance(root, NodeLoss):
             # The recovery after a fencing goes without saying, unless a later change moved resources again.
             moved = f"; {effect}" if effect and (chain.changes or not root.incident.fenced) else ""
@@ -79,7 +82,6 @@ class IncidentFormatter:
             incident = _unexplained_incident(chain, effect, self.complete)
         if not isinstance(root, NodeLoss | LoggedOperation):
             incident = _with_later_failures(incident, chain)
-        outages, unknown_outages = self.services.outages(chain)
         losses = [loss.incident for loss in chain.losses]
         unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
         if unknown_outages:
@@ -102,6 +104,8 @@ class IncidentFormatter:
                 )
             ),
             fenced=tuple(dict.fromkeys(node for loss in losses for node in loss.fenced)),
+            lost=tuple(dict.fromkeys(node for loss in losses for node in loss.lost)),
+            absent=tuple(dict.fromkeys(node for loss in losses for node in loss.absent)),
             resources=tuple(
                 dict.fromkeys((*incident.resources, *self._affected_resources(chain, outages)))
             ),
@@ -143,8 +147,9 @@ class IncidentFormatter:
         elif effect and not chain.losses:
             cause += f"; {effect}"
         wanted = () if node in self.nodes_with_logs else (node,)
+        time, suspect = first.end_time, clues[0].cause_text if clues else ""
         return Incident(
-            Trigger.FAILURE, cause, node, first.end_time, first.end_time, (), wanted=wanted
+            Trigger.FAILURE, cause, node, time, time, (), wanted=wanted, suspect=suspect
         )
 
     def _affected_resources(self, chain: CausalChain, outages: list[Outage]) -> Iterator[str]:
@@ -160,6 +165,15 @@ class IncidentFormatter:
         yield from (self.groups[name] for name in touched if name in self.groups)
         if isinstance(root, LoggedChange):
             yield from filter(None, (event.get("resource") for event in root.events))
+
+
+def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
+    """Returns the words to put before the effect of a chain in which starts failed and left a resource down
+    for long. Otherwise the effect would read like an ordinary move."""
+    failed_starts = {failure.resource for failure in chain.failures if failure.task == "start"}
+    lengths = (one.end - one.latest for one in outages if one.end and one.resource in failed_starts)
+    longest = max(lengths, default=0.0)
+    return f"after {format_duration(longest)} without service, " if longest > LONG_DELAY / 2 else ""
 
 
 def _failure_with_reason(operation: LoggedOperation) -> str:

@@ -20,6 +20,7 @@ from hadoctor.diagnosis.history.incident import (
     ROUNDING_ERROR,
     NodeEvent,
     SudoCommand,
+    events_between,
     merge_events,
 )
 from hadoctor.diagnosis.history.resources.operations import SchedulerAction
@@ -33,6 +34,7 @@ SHORT_DELAY = 10.0
 """The maximum seconds from a change that reaches the scheduler at once to its plan."""
 _INTERNAL_PROPERTIES = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
 """The cluster properties that Pacemaker and its tools set by themselves."""
+_TRUE_WORDS = ("on", "true", "yes", "1")
 _STRUCTURAL_ELEMENTS = (
     "primitive",
     "group",
@@ -101,7 +103,7 @@ class LoggedChange(NamedTuple):
 
     @property
     def begins_standby(self) -> bool:
-        enabled = any(event.get("value") in ("on", "true", "yes", "1") for event in self.events)
+        enabled = any(event.get("value") in _TRUE_WORDS for event in self.events)
         return "standby" in self.words or ("standby" in self.names and enabled)
 
     @property
@@ -447,11 +449,14 @@ def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
     """Yields the changes that are not logged as CIB differences: attributes, cleanups, timers, joins and
     aborted transitions."""
     kinds = ("attribute", "fail-count", "failure-expired", "rechecked", "joined", "aborted")
+    rollback_timers = merge_events(logs, ("rollback-timer",))
     for event in merge_events(logs, kinds):
         node, name = event.get("where"), event.get("resource") or event.get("name")
         events_and_names = ((event,), frozenset([name]))
         if event.kind == "attribute":
             text = f"the attribute {name} of {node} changed from {event.get('old')} to {event.get('value')}"
+            if name == "standby":
+                text = _describe_standby(event, rollback_timers)
             yield LoggedChange(
                 LoggedChangeKind.ATTRIBUTE, event.time, node, text, *events_and_names
             )
@@ -475,6 +480,17 @@ def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
             )
         elif event.get("reason").startswith(("Configuration", "Non-status")):
             yield from _change_of_abort(event)
+
+
+def _describe_standby(event: NodeEvent, rollback_timers: Sequence[NodeEvent]) -> str:
+    """Returns the change of a node's transient attribute `standby` in words. A drill sets it just after it
+    has started the timer that would undo that."""
+    node = event.get("where")
+    if event.get("value") not in _TRUE_WORDS:
+        return f"the standby of {node} was ended"
+    if events_between(rollback_timers, event.time - SHORT_DELAY, event.time + ROUNDING_ERROR):
+        return f"'hadoctor drill' put {node} on standby"
+    return f"{node} was put on standby"
 
 
 def _change_of_abort(event: NodeEvent) -> Iterator[LoggedChange]:

@@ -1,0 +1,634 @@
+"""Joins the incidents in the logs with the present state, so that all commands give one account of a cluster.
+
+An incident whose node or resource is still down becomes part of the finding that shows this. Any other one
+is mentioned in a single line. While the cluster moves resources, a headline says so."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from enum import IntEnum
+from typing import TYPE_CHECKING
+
+from hadoctor.collect.snapshots import Member, Roster, Snapshots
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import causal_role, is_current_problem, is_measured, layer_of, when_of
+from hadoctor.engine import Account, Cause
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS
+from hadoctor.facts.logs.incidents import History, Incident, Trigger
+from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
+from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
+from hadoctor.facts.node.membership import Alive
+from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import ago, evidence
+from hadoctor.finding import Finding, Note, Reported, guided
+from hadoctor.phrase import listed, quoted
+from hadoctor.rule import When
+from hadoctor.thing import ThingKind
+
+if TYPE_CHECKING:
+    from hadoctor.scheduler.transition import ClusterAction
+
+# The incidents of a diagnosis. The modules of `history` are only imported if there is a sign of one.
+
+
+def find_history(snapshots: Snapshots) -> History | None:
+    """Returns the incidents in the logs of the nodes, or None if there are none."""
+    history = _bundle_history(snapshots) if snapshots.origins else None
+    recent = {
+        member.name: log
+        for member in snapshots.members
+        if isinstance(log := member.facts.get(RecentLog), RecentLog)
+    }
+    if recent and not history:
+        from hadoctor.diagnosis.history.run import build_history
+
+        logs = [log.of_node(name) for name, log in recent.items()]
+        history = build_history(logs, all(log.complete for log in recent.values()))
+    return history if history and history.incidents else None
+
+
+def _bundle_history(snapshots: Snapshots) -> History | None:
+    """Reads the bundles again if their facts show any sign of an incident, because a snapshot keeps too
+    little of the logs to find its cause."""
+    if not any(map(_has_sign, snapshots.members)):
+        return None
+    from hadoctor.collect.logs import read_log_files
+    from hadoctor.collect.logs.hosts import ALL_TIME
+    from hadoctor.diagnosis.history.run import history_of_period
+
+    return history_of_period(read_log_files(bundle_paths(snapshots)), ALL_TIME, time.time())
+
+
+def _has_sign(member: Member) -> bool:
+    log, cluster = member.facts.get(Log), member.facts.get(ClusterState)
+    return isinstance(log, Log) and (
+        any(event.kind in TROUBLE_KINDS for event in log.events)
+        or not log.running
+        or (isinstance(cluster, ClusterState) and not all(node.online for node in cluster.nodes))
+    )
+
+
+def bundle_paths(snapshots: Snapshots) -> list[str]:
+    """Returns the paths of the bundles that were used, except pipes, which cannot be read twice."""
+    paths = dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
+    return [path for path in paths if os.path.isfile(path) or os.path.isdir(path)]
+
+
+def latest_incident(
+    history: History, nodes: Collection[str] = (), resources: Collection[str] = ()
+) -> Incident | None:
+    """Returns the latest incident that concerned one of the nodes or resources."""
+    for incident in reversed(history.incidents):
+        affected = {*incident.resources, *(outage.resource for outage in incident.outages)}
+        involved = _hosts((incident.node or "", *incident.fenced, *incident.lost))
+        if not affected.isdisjoint(resources) or involved & _hosts(nodes):
+            return incident
+    return None
+
+
+def main_incident(history: History) -> Incident:
+    """Returns the latest incident, unless one in the days before it involved fencing: then the latest of
+    those."""
+    latest = [
+        incident
+        for incident in history.incidents
+        if incident.end >= history.incidents[-1].start - LOOKBACK_SECONDS
+    ]
+    return max(reversed(latest), key=lambda incident: bool(incident.fenced))
+
+
+def _hosts(names: Collection[str]) -> frozenset[str]:
+    """Returns node names without case and domain, as logs and configurations differ in these."""
+    short = (name if name[:1].isdigit() else name.partition(".")[0] for name in names)
+    return frozenset(name.lower() for name in short if name)
+
+
+def _seconds_since(moment: float, history: History, snapshots: Snapshots) -> float:
+    """Returns how long before the snapshots something happened, by the clock that the history uses."""
+    clocks = {
+        member.name: log.now
+        for member in snapshots.members
+        if isinstance(log := member.facts.get(Log), Log)
+    }
+    return (clocks.get(history.clock) or max(clocks.values(), default=history.last)) - moment
+
+
+# Incidents as causes.
+
+JUST_NOW = 60.0
+"""Seconds after its end in which an incident may be newer than the state that the probes have read."""
+CLOCK_RECOVERY = 900.0
+"""Seconds for which a clock may still be wrong because its machine was frozen."""
+MAX_QUOTED_STEPS = 3
+
+
+class _Sign(IntEnum):
+    """How a finding shows that a node is down, the most direct way first."""
+
+    DAEMON = 0
+    MEMBERSHIP = 1
+    ALONE = 2
+    """A node that is cut off misses the others."""
+    PACEMAKER = 3
+    LINKS = 4
+
+
+_SIGN_CONDITIONS = {
+    _Sign.DAEMON: Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN,
+    _Sign.MEMBERSHIP: Condition.NODE_ABSENT,
+    _Sign.ALONE: Condition.NODE_ABSENT,
+    _Sign.PACEMAKER: Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condition.FENCED,
+    _Sign.LINKS: Condition.LINK_DOWN,
+}
+
+
+def with_incidents(
+    causes: Sequence[Cause], history: History | None, snapshots: Snapshots, roster: Roster
+) -> tuple[list[Cause], Account]:
+    """Returns the causes with the incidents behind them, and the account without its transition."""
+    if history is None:
+        return list(causes), Account(recent=describe_recent_incident(snapshots.members))
+    linker = _IncidentLinker(list(causes), history, snapshots, roster)
+    for incident in reversed(history.incidents):
+        linker.link(incident)
+    behind = next((cause.incident for cause in linker.causes if cause.incident), None)
+    return linker.causes, Account(behind or main_incident(history), history, linker.recent())
+
+
+class _IncidentLinker:
+    """Links incidents to the causes that show their effects. The latest incident must come first."""
+
+    def __init__(
+        self, causes: list[Cause], history: History, snapshots: Snapshots, roster: Roster
+    ) -> None:
+        self.causes, self.history, self.snapshots, self.roster = causes, history, snapshots, roster
+        logs = (member.facts.get(Log) for member in snapshots.members)
+        self.pasted = any(isinstance(log, Log) and log.pasted for log in logs)
+        self.told: list[Incident] = []
+        """The incidents that a finding already describes."""
+        self.settled: frozenset[str] = frozenset()
+        """The nodes of the incidents so far, whose state no earlier incident explains."""
+        self.sending = _sending_nodes(snapshots.members)
+
+    def link(self, incident: Incident) -> None:
+        absent = self._hosts(incident.absent)
+        down = absent - self.settled
+        # A node that is cut off may well send packets. One that went down has then been started again.
+        if incident.trigger is not Trigger.CUT_OFF:
+            down -= self.sending
+        self.settled |= self._hosts(incident.lost)
+        if down:
+            self._link_node(incident, down)
+        if incident.trigger is Trigger.FAILURE and incident not in self.told:
+            self._link_resources(incident)
+        elif incident.trigger is Trigger.STOOD_STILL and incident not in self.told:
+            self._link_clock(incident)
+
+    def _hosts(self, names: Collection[str]) -> frozenset[str]:
+        return _hosts([self.roster.aliases.get(name, name) for name in names])
+
+    def _seen_on(self, reported: Reported) -> frozenset[str]:
+        return self._hosts(reported.on or [self.roster.owner(reported.finding.at)])
+
+    def _age(self, moment: float) -> float:
+        return _seconds_since(moment, self.history, self.snapshots)
+
+    def _sentence(self, incident: Incident) -> str:
+        # Pasted lines do not say what time it is.
+        when = "" if self.pasted else f" ({ago(self._age(incident.start))})"
+        return incident.cause + when
+
+    def _sign(self, reported: Reported, incident: Incident, down: frozenset[str]) -> _Sign | None:
+        """Returns how a finding shows that one of the nodes `down` is down, or None if it does not."""
+        shows, named = causal_role(reported).shows, self._hosts(self.roster.named(reported))
+        observer = self.roster.owner(reported.finding.at)
+        nodes = {
+            _Sign.DAEMON: self._seen_on(reported),
+            _Sign.MEMBERSHIP: named,
+            _Sign.ALONE: self._hosts([] if _went_down(incident) else [observer]),
+            _Sign.PACEMAKER: named,
+            _Sign.LINKS: named if self._age(incident.end) < JUST_NOW else frozenset(),
+        }
+        return next(
+            (sign for sign in _Sign if shows & _SIGN_CONDITIONS[sign] and nodes[sign] & down), None
+        )
+
+    def _link_node(self, incident: Incident, down: frozenset[str]) -> None:
+        """Makes the incident the cause of the findings that only say that its nodes are down. A defect that
+        explains these findings stays their cause."""
+        went_down = _went_down(incident)
+        symptoms, signs = [], []
+        for number, cause in enumerate(self.causes):
+            shown = [
+                (sign, reported)
+                for reported in cause.findings
+                if (sign := self._sign(reported, incident, down)) is not None
+            ]
+            if cause.incident or not shown:
+                continue
+            self.causes[number] = cause._replace(incident=incident)
+            root = cause.finding
+            # No packet comes back from a node that is down, which says nothing about the network.
+            is_silence = (
+                went_down
+                and (is_measured(root) or isinstance(root.finding.data, Trail))
+                and frozenset() < self._hosts(self.roster.named(root)) <= down
+            )
+            if is_silence or (shown[0][1] is root and not causal_role(root).causes):
+                symptoms.append(number)
+                signs += shown if is_silence else shown[:1]
+        if not symptoms:
+            return
+        self.told.append(incident)
+        # An orderly stop may have followed an error that was not understood.
+        is_doubtful = incident.trigger is Trigger.SHUT_DOWN and not self.history.complete
+        if (incident.trigger is Trigger.UNKNOWN and not incident.fenced) or (
+            is_doubtful and self.pasted
+        ):
+            return
+        sign, root = min(signs, key=lambda entry: entry[0])
+        follows = [
+            reported._replace(follows_from=root.code)
+            for number in symptoms
+            for reported in self.causes[number].findings
+            if reported is not root
+        ]
+        finding = self._retold(root, incident, sign, down if went_down else frozenset())
+        affected = (
+            name for reported in (root, *follows) for name in reported.affects or reported.on
+        )
+        root = root._replace(
+            finding=finding,
+            follows_from="",
+            affects=self.roster.ordered(frozenset(affected) - set(root.on)),
+        )
+        self._put_first(Cause(root, tuple(follows), incident=incident), symptoms)
+
+    def _retold(
+        self, root: Reported, incident: Incident, sign: _Sign, went_down: frozenset[str]
+    ) -> Finding:
+        """Returns a finding with the incident as its reason. The rule's own assumptions and advice are
+        replaced if they are only about the nodes that `went_down`."""
+        finding, orderly = (
+            self._leading(root.finding, incident),
+            incident.trigger is Trigger.SHUT_DOWN,
+        )
+        advice = "" if orderly else next(iter(incident.advice), "")
+        if sign is _Sign.DAEMON:
+            if orderly:
+                # What keeps the daemon from starting again matters more than its stop.
+                return finding._replace(
+                    message=f"{root.finding.message}; {self._sentence(incident)}"
+                )
+            if advice and finding.fix and not finding.fix.edits:
+                return finding._replace(fix=guided(f"{advice}. Afterwards: {finding.fix.title}"))
+            return finding
+        names = sorted(self.roster.named(root))
+        if not frozenset() < self._hosts(names) <= went_down:
+            return finding
+        if isinstance(finding.data, Alive) and not orderly:
+            return finding._replace(guess="")
+        start = sh("systemctl start pacemaker")
+        step = f"{advice}; then" if advice else "to bring it back,"
+        return finding._replace(
+            guess="",
+            why=f"{listed(names)} {'have' if names[1:] else 'has'} not rejoined since",
+            notes=tuple(self._notes(incident)),
+            fix=guided(f"{step} boot {listed(names)} if needed, and run there: {start}"),
+        )
+
+    def _leading(self, finding: Finding, incident: Incident) -> Finding:
+        """Returns a finding that begins with the incident and its evidence."""
+        quoted_lines = {at.text for at in (finding.at, *(note.at for note in finding.notes))}
+        notes = (note for note in self._notes(incident) if note.at.text not in quoted_lines)
+        return finding._replace(
+            message=f"{self._sentence(incident)}; {finding.message}",
+            common=finding.common or finding.message,
+            notes=(*notes, *finding.notes),
+        )
+
+    def _notes(self, incident: Incident) -> Iterator[Note]:
+        decisive = [step for step in incident.steps if step.decisive and step.lines]
+        for step in decisive[:MAX_QUOTED_STEPS]:
+            line = step.lines[0]
+            plain = self.snapshots.alone or line.node in line.origin
+            origin = line.origin if plain else f"{line.node}:{line.origin}"
+            yield Note(
+                evidence(origin, line.text.replace("\t", " ")),
+                step.text if step.node == line.node else f"{step.node} {step.text}",
+            )
+
+    def _put_first(self, cause: Cause, replaced: Sequence[int]) -> None:
+        """Replaces the causes at these positions by one. It goes before all others, except worse ones and
+        current defects that are as severe."""
+
+        def weight(entry: Cause) -> tuple[bool, int]:
+            return is_current_problem(entry.findings), max(one.severity for one in entry.findings)
+
+        def stays_ahead(other: Cause) -> bool:
+            explained = other.incident or causal_role(other.finding).causes
+            return weight(other) > weight(cause) or (
+                weight(other) == weight(cause) and bool(explained)
+            )
+
+        others = [other for number, other in enumerate(self.causes) if number not in replaced]
+        place = next((n for n, other in enumerate(others) if not stays_ahead(other)), len(others))
+        others.insert(min(place, *replaced), cause)
+        self.causes = others
+
+    def _link_resources(self, incident: Incident) -> None:
+        """Links a failure to the findings about its resource, and adds what happened just before it."""
+        for number, cause in enumerate(self.causes):
+            failed = [
+                reported
+                for reported in cause.findings
+                if causal_role(reported).shows
+                & (Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
+                or when_of(reported) is When.PAST
+                if (ThingKind.RESOURCE, next(iter(incident.resources), ""))
+                in reported.finding.about
+            ]
+            if cause.incident or not failed:
+                continue
+            root = cause.finding
+            if incident.suspect and failed[0] is root and not causal_role(root).causes:
+                finding = root.finding._replace(
+                    message=f"{root.finding.message}; probably because {incident.suspect}",
+                    notes=(*self._notes(incident), *root.finding.notes),
+                )
+                root = root._replace(finding=finding)
+            self.causes[number] = cause._replace(finding=root, incident=incident)
+            if not incident.fenced:
+                self.told.append(incident)
+
+    def _link_clock(self, incident: Incident) -> None:
+        """Links a frozen machine to the finding about its clock, which stood still with it."""
+        for number, cause in enumerate(self.causes):
+            root = cause.finding
+            if (
+                not cause.incident
+                and (layer_of(root), when_of(root)) == ("time", When.STATE)
+                and self._seen_on(root) == self._hosts([incident.node or ""])
+                and self._age(incident.end) < CLOCK_RECOVERY
+            ):
+                root = root._replace(finding=self._leading(root.finding, incident))
+                self.told.append(incident)
+                self._put_first(cause._replace(finding=root, incident=incident), [number])
+                return
+
+    def recent(self) -> str:
+        """Returns a line on the main incident that no finding describes. What people did on purpose is left
+        out, unless it got a node fenced."""
+        routine = Trigger.COMMAND, Trigger.POLICY, Trigger.SHUT_DOWN
+        untold = tuple(
+            incident
+            for incident in self.history.incidents
+            if incident not in self.told and (incident.fenced or incident.trigger not in routine)
+        )
+        if any(incident.fenced for incident in self.history.incidents) or not any(
+            # A fenced node does not log its own fencing, and an older one is not in the logs that were read.
+            sign[0] < _FENCING_SIGNS
+            for member in self.snapshots.members
+            for sign in _incident_signs(member)
+        ):
+            return (
+                self._sentence(main_incident(self.history._replace(incidents=untold)))
+                if untold
+                else ""
+            )
+        return describe_recent_incident(self.snapshots.members)
+
+
+def _went_down(incident: Incident) -> bool:
+    """Returns whether the nodes of an incident are known to have stopped, and not just to be out of reach."""
+    return incident.trigger not in (Trigger.CUT_OFF, Trigger.UNKNOWN)
+
+
+def _sending_nodes(members: Sequence[Member]) -> frozenset[str]:
+    """Returns the nodes outside the ring from whose corosync packets arrive."""
+    paths = (member.facts.get(PacketPaths) for member in members)
+    trails = (trail for fact in paths if isinstance(fact, PacketPaths) for trail in fact.trails)
+    return _hosts(
+        [trail.name for trail in trails if not trail.member and (trail.arrived or trail.astray)]
+    )
+
+
+# Signs of older incidents, for which a diagnosis does not read the logs.
+
+INCIDENT_SIGNS = {
+    "fenced": "{target} was fenced",
+    "sbd": "{node} was fenced",
+    "not fenced": "fencing of {target} failed",
+    "left": "{node} lost contact with another node",
+    "failed": "'{resource}' failed on {where}",
+}
+"""The kinds of log events that show an incident, with their descriptions; the most severe first."""
+_FENCING_SIGNS = 2
+"""How many of the first signs say that a node was fenced."""
+
+
+def describe_recent_incident(members: Sequence[Member]) -> str:
+    """Returns a line with the most severe sign of an incident and its age, or an empty string. It names no
+    cause."""
+    worst = min((sign for member in members for sign in _incident_signs(member)), default=None)
+    # `worst` is (rank, age, description).
+    return f"{worst[2]} {ago(worst[1])}" if worst else ""
+
+
+def _incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
+    """Yields the rank, the age in seconds and the description of each recent sign of an incident on a
+    node."""
+    log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
+    if not isinstance(log, Log):
+        return
+    events = [
+        (event.kind, event.time, event.values)
+        for event in log.events
+        if event.kind in INCIDENT_SIGNS
+    ]
+    # A fenced node does not log its own fencing, but gets the fencing history from the other nodes.
+    for fence_event in fencing.events if isinstance(fencing, FenceHistory) else ():
+        if fence_event.took_down:
+            events.append(("fenced", fence_event.time or 0, {"target": fence_event.target}))
+    for kind, event_time, values in events:
+        if event_time > log.now - LOOKBACK_SECONDS:
+            words = INCIDENT_SIGNS[kind].format_map(defaultdict(str, values, node=member.name))
+            yield list(INCIDENT_SIGNS).index(kind), log.now - event_time, words
+
+
+# The running transition.
+
+SCHEDULER_TIMEOUT = 3.0
+MAX_CLAUSES = 3
+_TASKS_BY_ROLE = {
+    "Starting": "start",
+    "Stopping": "stop",
+    "Promoting": "promote",
+    "Demoting": "demote",
+    "Migrating": "stop",
+}
+_TASK_PHRASES = {
+    "promote": "being promoted on",
+    "move": "moving to",
+    "start": "starting on",
+    "restart": "restarting on",
+    "demote": "being demoted on",
+    "stop": "stopping on",
+}
+"""What follows "is" for each action on a resource, the most informative first."""
+_PLURALS = {"is": "are", "was": "were", "has": "have"}
+_SAME_TASKS = {"migrate": "move", "recover": "restart", "re-promote": "promote"}
+
+
+def with_transition(account: Account, snapshots: Snapshots) -> Account:
+    """Returns the account with what the cluster is doing, if it has just lost a node or is moving
+    resources."""
+    states = [
+        (member, state)
+        for member in snapshots.members
+        if isinstance(state := member.facts.get(ClusterState), ClusterState)
+    ]
+    # The quorate partition acts for the cluster, and its DC knows best.
+    states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
+    member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
+    busy = state.at_work or any(resource.changing for resource in state.resources)
+    incident = account.incident
+    if incident and account.history and not busy:
+        is_new = _seconds_since(incident.end, account.history, snapshots) < JUST_NOW
+        incident = incident if is_new and not snapshots.pasted else None
+    nodes = _node_clauses(member, state, incident)
+    if not (busy or nodes):
+        return account
+    moves = tuple(_running_actions(member, state, snapshots)) if state.dc else ()
+    waiting = any(node.unclean for node in state.nodes) and state.fencing
+    clauses = [
+        " ".join(
+            [
+                listed(names),
+                *(_PLURALS.get(word, word) if names[1:] else word for word in phrase.split()),
+            ]
+        )
+        for phrase, names in nodes.items()
+    ]
+    resources = list(_move_clauses(moves, after_loss=bool(nodes), waiting=waiting))
+    if incident and nodes and not resources:
+        resources = list(_moved_clauses(incident, state))
+    lost = tuple(name for names in nodes.values() for name in names)
+    headline = "; ".join((*clauses, *resources[:MAX_CLAUSES]))
+    return account._replace(headline=headline, lost=lost, moves=moves)
+
+
+def _node_clauses(
+    member: Member, state: ClusterState, incident: Incident | None
+) -> dict[str, list[str]]:
+    """Returns the nodes that the cluster is losing or has just lost, by the phrase for their state."""
+    phrases = dict.fromkeys(_silent_members(member), "has stopped answering")
+    # A node that is itself the lost one cannot tell what the cluster does.
+    if (
+        incident
+        and state.quorate
+        and state.dc
+        and not _hosts([member.name]) & _hosts(incident.absent)
+    ):
+        for name in incident.absent:
+            orderly = incident.trigger is Trigger.SHUT_DOWN
+            phrases[name] = "was stopped" if orderly else "was lost"
+            if name in incident.fenced:
+                by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
+                phrases[name] = "was fenced" if by_order else "was lost and fenced"
+    for node in state.nodes if state.dc and state.quorate else ():
+        if node.unclean and not (incident and node.name in {*incident.fenced} & {*incident.absent}):
+            is_member = node.online and not phrases.get(node.name)
+            phrases[node.name] = (
+                "is about to be fenced" if is_member else "was lost and is not fenced yet"
+            )
+        elif node.online and node.leaving:
+            phrases[node.name] = "is shutting down"
+    by_phrase: dict[str, list[str]] = {}
+    for name, phrase in phrases.items():
+        by_phrase.setdefault(phrase, []).append(name)
+    return by_phrase
+
+
+def _silent_members(member: Member) -> list[str]:
+    """Returns the nodes to which all links are down, but which corosync has not yet dropped."""
+    running, knet = member.facts.get(RunningMap), member.facts.get(KnetLinks)
+    if not (isinstance(running, RunningMap) and isinstance(knet, KnetLinks)):
+        return []
+    silent = {link.nodeid for link in knet.links} - knet.reached
+    return [node.name for node in running.nodes if node.nodeid in silent & running.joined]
+
+
+def _running_actions(
+    member: Member, state: ClusterState, snapshots: Snapshots
+) -> Iterator[ClusterAction]:
+    """Yields the actions on services that are under way, and those that the scheduler plans next."""
+    from hadoctor.scheduler.preview import has_status
+    from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+    from hadoctor.scheduler.transition import ClusterAction
+
+    actions = {
+        (without_instance_number(resource.id), node): (_TASKS_BY_ROLE[resource.role], "")
+        for resource in state.resources
+        if resource.changing
+        for node in resource.nodes
+    }
+    file = member.facts.get(PacemakerFile)
+    if isinstance(file, PacemakerFile) and has_status(file):
+        routes = {result.name: result.route for result in snapshots.visits}
+        try:
+            route = None if snapshots.asked_from else routes.get(member.name)
+            with Scheduler(SCHEDULER_TIMEOUT, route) as scheduler:
+                planned = scheduler.now(file.source.data.lstrip())[1]
+        except SchedulerError:
+            planned = ()
+        for task, resource, node, origin in planned:
+            name, task = (
+                without_instance_number(resource),
+                _SAME_TASKS.get(task.lower(), task.lower()),
+            )
+            actions.pop((name, origin), None)
+            actions[name, node] = "move" if origin else task, origin
+    devices = {resource.id for resource in by_resource(state) if resource.is_fencing}
+    for (name, node), (task, origin) in actions.items():
+        if name and name not in devices and task in _TASK_PHRASES:
+            yield ClusterAction(task, name, node, origin)
+
+
+def _move_clauses(
+    moves: Sequence[ClusterAction], *, after_loss: bool, waiting: bool
+) -> Iterator[str]:
+    """Yields a clause for the resources of each action and node. `waiting` says that the actions wait for
+    fencing."""
+    groups: dict[tuple[str, str], list[str]] = {}
+    for task, resource, node, _ in moves:
+        # What ran on a fenced node counts as stopped, so the scheduler speaks of a start.
+        groups.setdefault(("move" if after_loss and task == "start" else task, node), []).append(
+            resource
+        )
+    for task, node in sorted(groups, key=lambda key: list(_TASK_PHRASES).index(key[0])):
+        names = groups[task, node]
+        if not waiting:
+            yield f"{quoted(names)} {'are' if names[1:] else 'is'} {_TASK_PHRASES[task]} {node}"
+        elif task in ("move", "promote"):
+            action = "move to" if task == "move" else "be promoted on"
+            yield f"{quoted(names)} will {action} {node} after the fencing"
+
+
+def _moved_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
+    """Yields a clause for the resources of an incident that now run on each other node."""
+    by_node: dict[str, list[str]] = {}
+    for resource in by_resource(state):
+        if resource.id in incident.resources and not resource.first.copied:
+            for node in set(resource.nodes) & state.sure - set(incident.absent):
+                by_node.setdefault(node, []).append(resource.id)
+    for node, names in by_node.items():
+        yield f"{quoted(names)} now {'run' if names[1:] else 'runs'} on {node}"
