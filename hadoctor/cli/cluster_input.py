@@ -25,6 +25,7 @@ from hadoctor.scheduler.simulate import Scheduler
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
+    from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.route import SshRoute
 
 
@@ -35,7 +36,7 @@ class ClusterInput(NamedTuple):
     file: PacemakerFile
     facts: Facts
     """All that is known about the node that it comes from. For a live node, these are only the
-    configurations and `Identity`."""
+    configurations, `Identity` and `ReplicaReports`."""
     live: bool = False
     """Whether it was read from a running node just now, and not from a file."""
     taken: float = 0.0
@@ -101,20 +102,21 @@ def _from_nodes(
     on: Sequence[str] | None, target: Sequence[str]
 ) -> Iterator[ClusterInput | Unknown]:
     from hadoctor.collect.inputs.snapshot import installed_targets, subjects
+    from hadoctor.collect.probe.applications import REPLICA_PROBES
     from hadoctor.collect.probe.node import probe_configurations
+
+    def poll(world: World) -> NodeSnapshot:
+        return probe_configurations(world, *REPLICA_PROBES)
 
     nodes: list[tuple[NodeSnapshot, SshRoute | None]]
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 
-        nodes = [(probe_configurations(Machine(one_look=True)), None)]
+        nodes = [(poll(Machine(one_look=True)), None)]
     else:
         from hadoctor.cli.all_nodes import poll_all_nodes
 
-        nodes = [
-            (result.node, result.route)
-            for result in poll_all_nodes(on, poll=probe_configurations).visits
-        ]
+        nodes = [(result.node, result.route) for result in poll_all_nodes(on, poll=poll).visits]
     for node, route in nodes:
         # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
         *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))

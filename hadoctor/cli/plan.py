@@ -46,6 +46,7 @@ from hadoctor.engine.baseline import finding_objects, fingerprint
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
 from hadoctor.model.cib.text import render
@@ -385,12 +386,14 @@ class _Predictor:
             conf_facts.get(Corosync),
             isinstance(cluster.facts.get(Template), Template),
         )
+        replications = cluster.facts.get(Replications)
         old = OldCluster(
             ConfigurationText(cluster.pacemaker, cluster.file, template),
             old_corosync if isinstance(old_corosync, Corosync) else None,
             cluster.taken,
             cluster.live,
             cluster.route,
+            replications.objections() if isinstance(replications, Replications) else {},
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:

@@ -9,13 +9,15 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import unfit_replicas
+from hadoctor.collect.probe.applications import ask_replicas
 from hadoctor.collect.probe.corosync import WITHOUT_KNET, link_states
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import read_replications, score_attribute
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
@@ -91,7 +93,7 @@ class ResourceHealth(NamedTuple):
     cib: bytes
     pacemaker: Pacemaker
     unfit: Mapping[tuple[str, str], str] = {}
-    """Why a replica must not be promoted according to the service itself, by resource and node."""
+    """Why a replica must not be promoted, by resource and node."""
 
 
 class Health(NamedTuple):
@@ -128,7 +130,8 @@ def resource_health(access: NodeAccess, polled: ClusterStatus) -> ResourceHealth
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
     worlds = {polled.uname(member): access.world(member) for member in polled.partition(name)}
-    return ResourceHealth(cluster, cib, pacemaker, unfit_replicas(pacemaker, cluster, worlds))
+    model = read_replications(cluster, pacemaker, None, ask_replicas(pacemaker, cluster, worlds))
+    return ResourceHealth(cluster, cib, pacemaker, model.objections())
 
 
 def losses(before: Health, after: Health) -> Iterator[LiveLoss]:
@@ -204,10 +207,6 @@ def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:
     return [f"OUTAGE of {listed(down, len(down))}"] * bool(down) + others
 
 
-def score_attribute(resource: str) -> str:
-    return f"master-{resource}"
-
-
 def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
     current = _promotable_nodes(after)
     for resource, old in _promotable_nodes(before).items():
@@ -219,9 +218,12 @@ def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
 def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     """Returns for each promotable resource the nodes on which its agent allows a promotion."""
     nodes: dict[str, set[str]] = {}
+    permanent = {node.name: node.attributes for node in state.pacemaker.nodes}
     for primitive in state.pacemaker.primitives:
         for node in state.cluster.sure if primitive.clone and primitive.clone.promotable else ():
-            score = status.attributes(state.cib, node).get(score_attribute(primitive.id), VETO)
+            name = score_attribute(primitive.id)
+            stored = permanent[node].get(name) if node in permanent else None
+            score = status.attributes(state.cib, node).get(name, setting_text(stored) or VETO)
             # The agent forbids a promotion with a negative score, or by setting none.
             if not score.startswith("-") and (primitive.id, node) not in state.unfit:
                 nodes.setdefault(primitive.id, set()).add(node)

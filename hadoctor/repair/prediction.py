@@ -8,7 +8,6 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import why_not_rejoining
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.network import sockets
@@ -18,6 +17,7 @@ from hadoctor.collect.probe.tasks import KeySummary, key_summary
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.facts.node.running import QuorumState, running_configuration
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync, count_votes
@@ -36,7 +36,6 @@ from hadoctor.repair.health import (
     node_health,
     resource_health,
     resource_losses,
-    score_attribute,
 )
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.rollout.actions import (
@@ -450,10 +449,6 @@ class Simulation:
         state = resource_health(self._access, self._status)
         if isinstance(state, Unknown):
             raise SchedulerError(state.why)
-        for resource, node in state.unfit if state else ():
-            assert state is not None
-            cib = status.with_attribute(state.cib, node, score_attribute(resource), VETO)
-            state = state._replace(cib=cib)
         return state
 
     def _state(self, *, managed: bool = True) -> ResourceHealth | None:
@@ -476,6 +471,10 @@ class Simulation:
         before, self._now = self._state(), self._settle(changed, *event)
         assert before is not None
         self._record_losses(when, before, self._now)
+        old, new = (active_nodes(state.cluster, before.pacemaker) for state in (before, self._now))
+        for (id_, node), why in before.unfit.items():
+            if id_ in old.keys() & new and node in {*new[id_].promoted} - {*old[id_].promoted}:
+                self._objections.append(f"{id_} may lose data if promoted on {node}: {why}")
 
     def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
         new_losses = [

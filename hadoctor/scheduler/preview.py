@@ -9,6 +9,7 @@ from typing import NamedTuple, TypeVar
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import ReplicaReport, ReplicaReports
 from hadoctor.model.cib.load import SHIPPED_SCHEMAS, first_release_with_schema, newest_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -89,6 +90,8 @@ class Situation(NamedTuple):
     """The assumptions of a synthetic status; empty if the status is real."""
     taken: float = 0.0
     """When the status was saved, in seconds since the epoch; 0 for now."""
+    replicas: tuple[ReplicaReport, ...] = ()
+    """What the services themselves say about their replicas."""
 
 
 def has_status(file: PacemakerFile) -> bool:
@@ -108,7 +111,9 @@ def build_situation(
 
     With `quick`, that simulation leaves out monitors and probes, which take nearly all of the time."""
     if has_status(file):
-        return Situation(pacemaker, file.source.data.lstrip(), taken=taken)
+        asked = facts.get(ReplicaReports)
+        replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
+        return Situation(pacemaker, file.source.data.lstrip(), (), taken, replicas)
     corosync = facts.get(Corosync)
     simplified = without_monitors(pacemaker.configuration, pacemaker.target) if quick else None
     initial = build_initial_cib(

@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
+import fnmatch
+import posixpath
 import re
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import CIB_PATH, parse_ini, read_cib
-from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
-from hadoctor.collect.probe.query import error_line, run_checked
+from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.gather import Probe, expecting, is_unanswered, optional
+from hadoctor.collect.probe.pacemaker import query_cluster
+from hadoctor.collect.probe.query import error_line, field_value, run_checked
 from hadoctor.collect.probe.routes import own_interfaces
 from hadoctor.collect.probe.systemd import PRIMITIVE_TAG
 from hadoctor.collect.probe.tasks import (
     RedisReplication,
     file_digests,
     file_excerpts,
+    read_log_file,
     redis_replication,
     refused_by_sudo,
 )
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.events import quotable
 from hadoctor.facts.node.applications import (
     DRBD_CLIENT,
     BrokenAgent,
@@ -37,11 +43,18 @@ from hadoctor.facts.node.applications import (
     ServiceConfigs,
 )
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.replication import (
+    CopyState,
+    ReplicaReport,
+    ReplicaReports,
+    read_replications,
+    replication_kind,
+)
 from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, read_binds
-from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
-from hadoctor.model.pacemaker.services import CONFIG_FILES
+from hadoctor.model.pacemaker.services import CONFIG_FILES, service_of
 from hadoctor.target import DEFAULTS
 
 # The installed resource and fence agents, from the folders that Pacemaker searches.
@@ -380,8 +393,6 @@ def host_names_and_addresses(world: World) -> Iterator[bytes]:
 
 # Finds out what the CIB does not show about the instances of a promotable clone.
 
-OCF_TRUE = ("yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON")
-"""The shell function ocf_is_true accepts these words."""
 PRIMARY_SILENCE_MAX = 12
 """Seconds without a message from a Redis primary after which its replica is unfit. An idle primary pings
 every 10 s by default. The link's status is not enough, as Redis reports a dead link as up for 60 s."""
@@ -392,37 +403,126 @@ CATCH_UP_SECONDS = 1.0
 """Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
 
 
-def unfit_replicas(
+REPLICATION_ERRORS = (
+    "unable to auth to master",
+    "master aborted replication",
+    "error reply to ping from master",
+    "unexpected reply to psync",
+    "error condition on socket for sync",
+    "timeout connecting to the master",
+    "could not receive data from wal stream",
+    "could not start wal streaming",
+    "could not connect to the primary server",
+    "database system identifier differs",
+    "is not a child of this server",
+    "forked off current database system",
+)
+"""Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
+RECENT_ERROR_SECONDS = 120
+_Verdict = tuple[CopyState, str]
+"""The state of a replica, with a clause about it."""
+_FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
+_MYSQL_CLIENTS = ("mariadb", "mysql")
+_MYSQL_OPTIONS = "--no-defaults --protocol=socket --connect-timeout=2 --vertical"
+_MYSQL_QUERY = "SHOW SLAVE STATUS"
+
+
+class LocalCluster(NamedTuple):
+    """The running cluster as a node sees it."""
+
+    pacemaker: Pacemaker
+    cluster: ClusterState
+    node: str
+    """Pacemaker's name for the node itself."""
+
+
+def local_cluster(world: World, having: bytes) -> LocalCluster | Unknown | None:
+    """Returns the cluster that a node is in; None if its CIB has no match for the pattern `having`."""
+    text = read_cib(world)
+    if isinstance(text, Unknown):
+        return text
+    if not re.search(having, text.data):
+        return None
+    pacemaker, cluster, cmap = (
+        pacemaker_of(text, DEFAULTS),
+        query_cluster(world),
+        running_map(world),
+    )
+    if isinstance(cluster, Unknown):
+        return cluster
+    if isinstance(cmap, Unknown):
+        return cmap
+    node = cluster.name_of(cmap.local_nodeid)
+    if pacemaker is None or node is None:
+        return Unknown("this node was not found in the CIB")
+    return LocalCluster(pacemaker, cluster, node)
+
+
+def replica_reports(world: World) -> ReplicaReports | Unknown:
+    local = local_cluster(world, rb'"promotable"|<master ')
+    if not isinstance(local, LocalCluster):
+        return local or ReplicaReports()
+    # A service that does not answer is recorded in its report, and a log only adds details.
+    for kind in Missing:
+        world = expecting(world, kind)
+    pacemaker, cluster, node = local
+    reports = ask_replicas(pacemaker, cluster, {node: world})
+    errors = (
+        _logged_error(world, pacemaker.resources[id_], copy.report)
+        for id_, replication in read_replications(cluster, pacemaker, None, reports).by_id.items()
+        for copy in replication.replicas
+        if copy.node == node
+        and copy.report.state is CopyState.BROKEN
+        and id_ in pacemaker.resources
+    )
+    return ReplicaReports(reports, tuple(filter(None, errors)))
+
+
+def _logged_error(world: World, resource: Resource, report: ReplicaReport) -> ReplicaReport | None:
+    """Returns the report with the line in which the service has lately explained its broken replication."""
+    since, clues = int(world.now()) - RECENT_ERROR_SECONDS, dict.fromkeys(REPLICATION_ERRORS, 0)
+    for path in recent_logs(world, service_of(resource).logs, since):
+        excerpt = world.on_node(read_log_file, path, 0, clues)
+        # One attempt to connect logs up to four such lines.
+        records = () if isinstance(excerpt, Unknown) else excerpt.records[:-5:-1]
+        latest = [record for record in records if record.time >= records[0].time - 2]
+        for clue in REPLICATION_ERRORS:
+            if line := next((entry.line for entry in latest if clue in entry.line.lower()), ""):
+                return report._replace(source=path, line=quotable(line))
+    return None
+
+
+def recent_logs(world: World, patterns: Iterable[str], since: float) -> Iterator[str]:
+    """Yields the files that match a pattern in their last component, and were written since a time."""
+    for pattern in patterns:
+        folder, name = posixpath.split(pattern)
+        names = world.names(folder) if folder.startswith("/") else ()
+        matches = [] if isinstance(names, Unknown) else fnmatch.filter(names, name)[-100:]
+        paths = [f"{folder}/{match}" for match in matches]
+        for path, state in zip(paths, world.stats(paths), strict=True):
+            if not isinstance(state, Unknown) and state.kind == "file" and state.modified >= since:
+                yield path
+
+
+def ask_replicas(
     pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
-) -> dict[tuple[str, str], str]:
-    """Returns the reason why each unfit replica must not be promoted, by the primitive's ID and the node.
-
-    `worlds` has the nodes that can be queried. A replica is unfit unless they show that it is up to
-    date."""
-    return {
-        (resource.id, node): why
-        for resource in pacemaker.services
-        if is_agent(resource, "ocf:heartbeat:redis") and resource.promotable is not False
-        for node, why in _check_redis_replicas(resource, cluster, worlds)
-        if why
-    }
-
-
-def why_not_rejoining(resource: Resource) -> str:
-    """Returns why a former primary does not come back as a replica by itself after a switchover, or an
-    empty string if it does."""
-    if resource.promotable is False:
-        return ""
-    registers = setting_text(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
-    if is_agent(resource, *HANA_AGENTS) and not registers:
-        return "AUTOMATED_REGISTER is not true, so it must be registered with hdbnsutil first"
-    replicates = setting_text(resource.param("rep_mode")) not in ("", "none", "slave")
-    if is_agent(resource, "ocf:heartbeat:pgsql") and replicates:
-        # The agent refuses to start while the primary's lock file exists. Even an orderly demotion removes
-        # that file only if no replica is running.
-        folder = setting_text(resource.param("tmpdir")) or "/var/lib/pgsql/tmp"
-        return f"it must be resynchronized first, and {folder}/PGSQL.lock removed"
-    return ""
+) -> tuple[ReplicaReport, ...]:
+    """Asks the services whose agents do not show the state of their replicas. `worlds` has the nodes that
+    can be queried."""
+    reports: list[ReplicaReport] = []
+    for resource in pacemaker.services:
+        kind = replication_kind(resource) if resource.promotable is not False else ""
+        replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES) if kind else []
+        if kind == "redis":
+            reports += (
+                ReplicaReport(resource.id, node, state, text, "redis-cli info replication", text)
+                for node, (state, text) in _check_redis_replicas(resource, cluster, worlds)
+            )
+        elif kind == "mysql":
+            reports += (
+                _ask_mysql(resource, node, worlds[node]) for node in worlds if node in replicas
+            )
+    return tuple(reports)
 
 
 def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
@@ -434,10 +534,34 @@ def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, 
     ]
 
 
+def _ask_mysql(resource: Resource, node: str, world: World) -> ReplicaReport:
+    """Asks a replica on its socket, where most installations let root in without a password."""
+    report = ReplicaReport(resource.id, node, source=_MYSQL_QUERY)
+    sockets = (path for path in service_of(resource).socket if not is_absent(world, path))
+    path = next((path for path in sockets if re.fullmatch(_SCRIPT, path)), "")
+    arguments = (*_MYSQL_OPTIONS.split(), f"--socket={path}", f"--execute={_MYSQL_QUERY}")
+    results = (world.run(client, *arguments) for client in _MYSQL_CLIENTS if path)
+    result = next((result for result in results if not isinstance(result, Unknown)), None)
+    if result is None or not result.ok:
+        return report
+    stopped = [
+        thread
+        for thread in ("IO", "SQL")
+        if field_value(result.out, f"Slave_{thread}_Running") != "Yes"
+    ]
+    if not stopped:
+        return report._replace(state=CopyState.FOLLOWS)
+    # The text of an SQL error quotes the data, so only its number is kept.
+    error, number = (field_value(result.out, f"Last_{name}") for name in ("IO_Error", "SQL_Errno"))
+    line = error or (f"Last_SQL_Errno: {number}" if number.strip("0") else "")
+    text = f"its {stopped[0]} thread is not running" if result.out else "it follows no primary"
+    return report._replace(state=CopyState.BROKEN, text=text, line=quotable(line) or text)
+
+
 def _check_redis_replicas(
     resource: Resource, cluster: ClusterState, worlds: Mapping[str, World]
-) -> Iterator[tuple[str, str]]:
-    """Yields the node of each replica, with the reason not to promote it or an empty string."""
+) -> Iterator[tuple[str, _Verdict]]:
+    """Yields the node of each replica with its state."""
     replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES)
     primary_node = next(
         (node for node in _nodes_in_role(cluster, resource, PROMOTED_ROLES) if node in worlds), ""
@@ -450,14 +574,15 @@ def _check_redis_replicas(
             primary_status = primary if isinstance(primary, RedisReplication) else None
             yield node, _check_on_replica(resource, worlds[node], primary_status)
         elif primary is None:
-            yield node, "its data may be old: neither it nor its primary can be asked from here"
+            yield node, _unknown("neither it nor its primary can be asked from here")
         elif isinstance(primary, Unknown):
-            yield (
-                node,
-                f"its data may be old: Redis on {primary_node} cannot be asked ({primary.why})",
-            )
+            yield node, _unknown(f"Redis on {primary_node} cannot be asked ({primary.why})")
         else:
-            yield node, _check_on_primary(node, worlds[primary_node], primary)
+            yield node, _check_on_primary(node, worlds[primary_node], primary, replicas)
+
+
+def _unknown(why: str) -> _Verdict:
+    return CopyState.UNKNOWN, f"its data may be old: {why}"
 
 
 def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
@@ -468,47 +593,62 @@ def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
     )
 
 
-def _check_on_replica(resource: Resource, world: World, primary: RedisReplication | None) -> str:
-    """Returns why a replica is unfit according to its own status, or an empty string."""
+def _check_on_replica(
+    resource: Resource, world: World, primary: RedisReplication | None
+) -> _Verdict:
+    """Returns the state of a replica according to its own status."""
     replica = _ask_redis(resource, world)
     if primary and not isinstance(replica, Unknown) and replica.offset < primary.offset:
         world.pause(CATCH_UP_SECONDS)
         replica = _ask_redis(resource, world)
     if isinstance(replica, Unknown):
-        return f"its data may be old: Redis cannot be asked ({replica.why})"
+        return _unknown(f"Redis cannot be asked ({replica.why})")
     if replica.primary:
-        return "it does not replicate (role:master)"
+        return CopyState.BROKEN, "it does not replicate (role:master)"
     if replica.syncing:
-        return "it is still copying the primary's data (master_sync_in_progress:1)"
+        text = "it is still copying the primary's data (master_sync_in_progress:1)"
+        return CopyState.CATCHING_UP, text
     if not replica.linked:
-        return "its link to the primary is down (master_link_status:down)"
+        return CopyState.BROKEN, "its link to the primary is down (master_link_status:down)"
     if primary is None:
-        is_overdue = replica.silence > PRIMARY_SILENCE_MAX
-        return f"it has not heard from the primary for {replica.silence} s" if is_overdue else ""
+        text = f"it has not heard from the primary for {replica.silence} s"
+        return (CopyState.BROKEN, text) if replica.silence > PRIMARY_SILENCE_MAX else _FOLLOWS
     if replica.history != primary.history:
-        return "it replicates another server than the primary (master_replid differs)"
+        text = "it replicates another server than the primary (master_replid differs)"
+        return CopyState.BROKEN, text
     behind = primary.offset - replica.offset
-    return f"it is {behind} bytes behind the primary" if behind > 0 else ""
+    text = f"it is {behind} bytes behind the primary"
+    return (CopyState.CATCHING_UP, text) if behind > 0 else _FOLLOWS
 
 
-def _check_on_primary(node: str, world: World, primary: RedisReplication) -> str:
-    """Returns why the replica on `node` is unfit according to the primary's status, or an empty string.
+def _check_on_primary(
+    node: str, world: World, primary: RedisReplication, replicas: list[str]
+) -> _Verdict:
+    """Returns the state of the replica on `node` according to the primary's status.
 
     The replica is identified by the node's addresses, because the primary may also have replicas outside
     the cluster."""
+    if primary.syncing and len(primary.online) < len(replicas):
+        return CopyState.CATCHING_UP, "the primary is still sending its data to a replica"
     if not primary.online:
-        return "the primary has no replica online"
+        return CopyState.BROKEN, "the primary has no replica online"
     addresses = world.resolve(node)
     if isinstance(addresses, Unknown):
-        return f"its data may be old: its address is unknown ({addresses.why})"
+        return _unknown(f"its address is unknown ({addresses.why})")
     silences = [primary.online[address] for address in addresses if address in primary.online]
     if not silences:
-        return f"the primary has no replica online with an address of {node}"
-    is_overdue = min(silences) > REPLICA_SILENCE_MAX
-    return f"the primary has not heard from it for {min(silences)} s" if is_overdue else ""
+        # It may connect from an address that its name does not have.
+        return _unknown(f"the primary has no replica online with an address of {node}")
+    silence = min(silences)
+    if silence <= REPLICA_SILENCE_MAX:
+        return _FOLLOWS
+    state = CopyState.BROKEN if silence > PRIMARY_SILENCE_MAX else CopyState.CATCHING_UP
+    return state, f"the primary has not heard from it for {silence} s"
 
 
+REPLICA_PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
 PROBES = (
+    *REPLICA_PROBES,
     Probe(InstalledAgents, "agents", installed_agents),
     Probe(Drbd, "DRBD", drbd, in_bundle=True),
     Probe(HanaDatabases, "HANA's hooks", hana_databases),
@@ -523,4 +663,8 @@ READS = (
     f"grep -a -i -E {_GREP_ARGUMENTS}",
     f"ls -L {_SCRIPT} {_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",
+    *(
+        f"{client} {_MYSQL_OPTIONS} --socket={_SCRIPT} --execute={_MYSQL_QUERY}"
+        for client in _MYSQL_CLIENTS
+    ),
 )

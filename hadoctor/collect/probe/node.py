@@ -98,10 +98,10 @@ def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSna
     )
 
 
-def probe_configurations(world: World) -> NodeSnapshot:
+def probe_configurations(world: World, *others: Probe) -> NodeSnapshot:
     """Returns only the configuration texts and releases of a node, which takes a fraction of the time that
-    all probes need."""
-    facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES)).facts
+    all probes need. The facts of the probes `others` are added."""
+    facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES, *others)).facts
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
     return NodeSnapshot(_host_name(world), world.now(), by_name, facts)

@@ -294,7 +294,7 @@ class RedisReplication(NamedTuple):
     linked: bool
     """On a replica, whether its link to the primary is up."""
     syncing: bool
-    """On a replica, whether it is still copying the primary's data."""
+    """Whether a replica is still copying the primary's data."""
     silence: int
     """On a replica, the seconds since it last heard from its primary."""
     online: dict[str, int]
@@ -369,7 +369,8 @@ def _parse_replication(reply: bytes) -> RedisReplication | None:
         history if re.fullmatch(r"[0-9a-f]{40}", history) else "",
         number("master_repl_offset" if primary else "slave_repl_offset"),
         fields.get("master_link_status") == "up",
-        fields.get("master_sync_in_progress") == "1",
+        fields.get("master_sync_in_progress") == "1"
+        or bool(re.search(",state=(?:wait|send)_", text)),
         number("master_last_io_seconds_ago"),
         {address: int(lag) for address, lag in _ONLINE_REPLICA.findall(text)},
     )

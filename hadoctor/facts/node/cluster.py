@@ -163,8 +163,12 @@ def relevant_attributes(attributes: Iterable[Attribute]) -> tuple[Attribute, ...
     return tuple(
         attribute
         for attribute in attributes
-        if attribute.name.startswith("ping")
-        or (attribute.name.startswith("hana_") and attribute.name.endswith("_roles"))
+        if attribute.name.startswith(("ping", "master-", "readable"))
+        or attribute.name.endswith("-data-status")
+        or (
+            attribute.name.startswith("hana_")
+            and attribute.name.endswith(("_roles", "_sync_state"))
+        )
         or (attribute.name.startswith("hana_") and attribute.value == "SFAIL")
     )
 

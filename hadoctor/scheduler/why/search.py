@@ -236,9 +236,26 @@ class _GoalSearch:
                 [option.edit for option in options],
                 tuple(option.step for option in options),
             )
-            if steps not in seen and self.holds(edits, settled=self._must_last):
+            if (
+                steps not in seen
+                and self.holds(edits, settled=self._must_last)
+                and self._is_safe(options)
+            ):
                 seen.add(steps)
                 yield self._remedy(options)
+
+    def _is_safe(self, options: Sequence[RemedyOption]) -> bool:
+        """Returns whether the commands of these steps, typed as they are, promote no replica against which
+        its agent or its service objects."""
+        objections = self.simulator.cluster.replications.objections()
+        edits = [option.edit for option in options if option.step.commands]
+        if not (objections and edits):
+            return True
+        after, anyway = (self.simulator.outcome(some, settled=True).after for some in (edits, ()))
+        return not any(
+            after.get(id_, {}).get(node) and not anyway.get(id_, {}).get(node)
+            for id_, node in objections
+        )
 
     @property
     def _must_last(self) -> bool:
@@ -281,7 +298,12 @@ class _GoalSearch:
                 # nodes.
                 tried = (*variants[:-1][: MAX_VARIANTS - 1], *variants[-1:])
                 if option := next(
-                    (variant for variant in tried if self.holds([*other_edits, variant.edit])), None
+                    (
+                        variant
+                        for variant in tried
+                        if self.holds([*other_edits, variant.edit]) and self._is_safe([variant])
+                    ),
+                    None,
                 ):
                     has_option = True
                     yield option
@@ -371,7 +393,9 @@ class CibSimulator:
             self._root.attrib.setdefault("execution-date", str(int(situation.taken)))
         self._adapt_to_release()
         self._base = CibDraft(deepcopy(self._root))
-        self.cluster = ClusterView(situation.pacemaker, self._base, self.outcome(()), shell)
+        self.cluster = ClusterView(
+            situation.pacemaker, self._base, self.outcome(()), shell, situation.replicas
+        )
         self._scored = assume_scores(self.cluster, CibDraft(self._root, "assumed"))
         """The resources and nodes for which a promotion score is assumed."""
         if self._scored:

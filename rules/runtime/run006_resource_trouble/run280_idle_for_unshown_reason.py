@@ -73,8 +73,8 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         for instances in by_resource(cluster)
         if not instances.is_fencing and _is_unavailable(instances)
     ]
-    # Of the node attributes that `ClusterState` keeps, only those of ping resources can be "0".
-    zero_pings = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
+    pings = (attribute for attribute in cluster.attributes if attribute.name.startswith("ping"))
+    zero_pings = [attribute for attribute in pings if attribute.value == "0"][:8]
     failed_probes = {
         without_instance_number(probe.resource): probe for probe in reversed(cluster.unfit)
     }

@@ -17,7 +17,7 @@ import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.collect.probe import applications, tasks
-from hadoctor.collect.probe.applications import unfit_replicas, why_not_rejoining
+from hadoctor.collect.probe.applications import ask_replicas
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
@@ -25,6 +25,7 @@ from hadoctor.collect.remote.program import PROBE_AGENT
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
+from hadoctor.facts.node.replication import read_replications, why_not_rejoining
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
@@ -48,6 +49,11 @@ def running(*roles: str) -> ClusterState:
         for number, role in enumerate(roles, 1)
     )
     return ClusterState("n1", resources=tuple(instances))
+
+
+def unfit_replicas(pacemaker: Pacemaker, cluster: ClusterState, worlds: Any) -> dict[Any, str]:
+    reports = ask_replicas(pacemaker, cluster, worlds)
+    return read_replications(cluster, pacemaker, None, reports).objections()
 
 
 class Server(System):
@@ -151,7 +157,7 @@ def test_a_replica_that_waits_for_its_first_copy(servers: Servers) -> None:
     replica.command("replicaof", primary.address, str(primary.port))
     replica.wait_for("master_sync_in_progress:1")
     assert "still copying" in servers.why_unfit("n2")["n2"]
-    assert "no replica online" in servers.why_unfit("n1")["n2"]
+    assert "still sending its data" in servers.why_unfit("n1")["n2"]
 
 
 @pytest.mark.real

@@ -142,10 +142,22 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     end = max((record.time for record in records), default=0) or now
     log = Log(read=(ORIGIN,), now=end, events=log_events, running=False, pasted=True)
     node_complaints = (
-        complaint._replace(values={**complaint.values, NODE_PLACEHOLDER: node})
+        complaint._replace(
+            values={**complaint.values, NODE_PLACEHOLDER: _affected_node(complaint.line) or node}
+        )
         for complaint in find_complaints(records, strangers)
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
+
+
+def _affected_node(line: str) -> str:
+    """Returns the node on which the action in a line ran; empty if the line does not say. The scheduler and
+    the controller also log the failures of other nodes."""
+    named = re.search(
+        r"\b(?:(?:start|stop|monitor|probe|promote|demote) of|operation for) [\w.:-]+ on (\w[\w.-]*)",
+        line,
+    )
+    return named[1].rstrip(".") if named else ""
 
 
 def _is_relevant(record: Record) -> bool:

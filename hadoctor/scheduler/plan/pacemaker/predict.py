@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.language import CIB, CRM
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.replication import why_not_rejoining
 from hadoctor.facts.subject import Subject, Template
 from hadoctor.model.cib.load import (
     SCHEMA_NAMES,
@@ -25,7 +27,13 @@ from hadoctor.model.pcs.arguments import implied_setting
 from hadoctor.model.pcs.cib import Cib
 from hadoctor.model.versions import is_masked
 from hadoctor.phrase import listed
-from hadoctor.scheduler.plan.pacemaker import Effects, LoadMode, PacemakerPrediction, PredictionNote
+from hadoctor.scheduler.plan.pacemaker import (
+    ActionKind,
+    Effects,
+    LoadMode,
+    PacemakerPrediction,
+    PredictionNote,
+)
 from hadoctor.scheduler.plan.pacemaker.draft import (
     ConfigurationDraft,
     ExistsError,
@@ -68,6 +76,8 @@ class OldCluster(NamedTuple):
     """Whether the CIB was read from a node just now, and not from a file."""
     route: SshRoute | None = None
     """The route to the node whose scheduler is asked; None for the local one."""
+    objections: Mapping[tuple[str, str], str] = {}
+    """Why replicas must not be promoted, by resource and node."""
 
 
 class PredictionResult(NamedTuple):
@@ -109,6 +119,7 @@ def predict(
     except RejectedError as error:
         simulation.rejected.append(PredictionNote(str(error)))
     _note_masked_values(simulation, old)
+    simulation.warnings += _switchover_warnings(simulation, deferred, old)
     _note_never_started(simulation, initial, never_started)
     if simulation.commits[1:]:
         simulation.assumed.append("the cluster is idle before each commit")
@@ -292,6 +303,31 @@ def _note_never_started(
             "never starts in the simulation; to see whether it runs, compare with a CIB with status"
         )
         simulation.unknown.append(PredictionNote(f"'{name}' {why}"))
+
+
+def _switchover_warnings(
+    simulation: SimulatedCluster, deferred: Effects, old: OldCluster
+) -> Iterator[PredictionNote]:
+    """Yields what the scheduler does not know about a change of the primary: that the new one lacks data,
+    or that the old one does not come back."""
+    actions = [action for effects in (*simulation.commits, deferred) for action in effects.actions]
+    for resource in (
+        primitive for primitive in old.text.pacemaker.primitives if primitive.promotable
+    ):
+        demoted, promoted = (
+            dict.fromkeys(
+                action.node
+                for action in actions
+                if action.kind is kind and without_instance_number(action.resource) == resource.id
+            )
+            for kind in (ActionKind.DEMOTE, ActionKind.PROMOTE)
+        )
+        for node in promoted:
+            if why := old.objections.get((resource.id, node)):
+                yield PredictionNote(f"'{resource.id}' may lose data if promoted on {node}: {why}")
+        if demoted and promoted.keys() - demoted and (why := why_not_rejoining(resource)):
+            text = f"'{resource.id}' does not come back on {listed(demoted)} automatically: {why}"
+            yield PredictionNote(text)
 
 
 def _masked_pairs(element: Element) -> Iterator[Element]:

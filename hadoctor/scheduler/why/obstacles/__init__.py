@@ -15,6 +15,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from hadoctor.command import Command
 from hadoctor.facts.node.cluster import NodeState
+from hadoctor.facts.node.replication import ReplicaReport, Replications, read_replications
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import RESOURCE_KINDS
@@ -41,9 +42,20 @@ class ClusterView:
     """The unchanged cluster, in which obstacles are looked for."""
 
     def __init__(
-        self, pacemaker: Pacemaker, cib: CibDraft, outcome: TransitionOutcome, shell: Shell
+        self,
+        pacemaker: Pacemaker,
+        cib: CibDraft,
+        outcome: TransitionOutcome,
+        shell: Shell,
+        replicas: Sequence[ReplicaReport] = (),
     ) -> None:
         self.pacemaker, self.cib, self.outcome, self.shell = pacemaker, cib, outcome, shell
+        self._replicas = replicas
+
+    @cached_property
+    def replications(self) -> Replications:
+        state = self.outcome.state
+        return read_replications(state, self.pacemaker, None, self._replicas, 0, self.attributes)
 
     @cached_property
     def hosts(self) -> dict[str, NodeState]:

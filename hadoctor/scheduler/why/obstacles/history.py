@@ -12,6 +12,7 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.phrase import listed
 from hadoctor.scheduler.graph import TransitionOutcome
 from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
@@ -334,11 +335,29 @@ class LowPromotionScore(Obstacle):
             if other_score > max(own_score, 0)
         ]
         details = [f"its agent sets the node attribute master-{id_}", *higher * self.wanted]
+        if state := self._replica_state():
+            details.insert(0, f"{state}, so promoting it may lose data")
         return self._factor(
             f"'{id_}' has {score_text} on {self.node}", id_=f"master-{id_}", details=details
         )
 
+    def _replica_state(self) -> str:
+        """Returns what is known to be wrong with the replica, or an empty string."""
+        replication = self.cluster.replications.by_id.get(self.resource.id)
+        replicas = replication.replicas if replication else ()
+        return next((copy.report.text for copy in replicas if copy.node == self.instance_node), "")
+
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
+        replication = self.cluster.replications.by_id.get(self.resource.id)
+        if replication and replication.current and self._replica_state():
+            newest = listed(replication.primaries or replication.current)
+            yield self._lifting_option(
+                f"repair the replication from {newest} to {self.node}; do not force the promotion"
+                if replication.primaries
+                else f"start '{self.resource.id}' on {newest}, which has the newest data; do not"
+                f" overwrite that copy, and do not force the promotion on {self.node}"
+            )
+            return
         yield self._lifting_option(
             f"find out why the agent of '{self.resource.id}' does not offer {self.node} for promotion;"
             " check its log and the replication"

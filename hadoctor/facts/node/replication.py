@@ -1,0 +1,389 @@
+"""The one model of replication: for each promotable resource, who is primary, who is current, who follows.
+
+It is read from the promotion scores and node attributes that the agents set. Where those say nothing, as
+with Redis, the probes ask the service (`ReplicaReports`)."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import varying
+from hadoctor.facts.kinds import CollectionTime, PacemakerFile
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Instances,
+    by_resource,
+    without_instance_number,
+)
+from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.services import service_of
+from hadoctor.syntax.element import Element
+
+Attributes = Mapping[str, Mapping[str, str]]
+"""The node attributes by node and name."""
+OCF_TRUE = ("yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON")
+"""The shell function ocf_is_true accepts these words."""
+CONNECT_SECONDS = 15
+"""How long a replica may take to connect after a start or a promotion. PostgreSQL retries every 5 s, and
+Redis waits 5 s before it sends a copy."""
+MONITOR_SECONDS_MAX = 120
+DRBD_FENCE_PREFIX = "drbd-fence-by-handler"
+"""The start of the ID of the constraint with which DRBD keeps an outdated node from being promoted."""
+_PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1
+"""The scores of pgsqlms. Any other negative score means a lag above the parameter maxlag."""
+
+
+class CopyState(Enum):
+    FOLLOWS = "follows"
+    """It receives what the primary writes; without a primary, it did so until the end."""
+    LATEST = "latest"
+    """It is the primary, or was the last one."""
+    CATCHING_UP = "catching up"
+    BROKEN = "broken"
+    UNKNOWN = "unknown"
+
+
+@varying
+class ReplicaReport(NamedTuple):
+    """The state of the copy of the data on one node, with the evidence."""
+
+    resource: str
+    node: str
+    state: CopyState = CopyState.UNKNOWN
+    text: str = ""
+    """A clause about the copy, such as "it is not connected to the primary"."""
+    source: str = ""
+    """The command or file that shows `line`."""
+    line: str = ""
+
+
+@varying
+class ReplicaReports(NamedTuple):
+    """What the services on a node say about their replicas."""
+
+    reports: tuple[ReplicaReport, ...] = ()
+    errors: tuple[ReplicaReport, ...] = ()
+    """For a broken replica on this node, the last error about replication in the service's log."""
+
+
+class DataCopy(NamedTuple):
+    """The copy of a resource's data on one node."""
+
+    node: str
+    running: bool
+    promoted: bool
+    score: int | None
+    """The promotion score; None if the agent has set none."""
+    report: ReplicaReport
+    objection: str = ""
+    """Why a running replica must not be promoted; empty if nothing is known against that."""
+
+    @property
+    def is_current(self) -> bool:
+        return self.report.state in (CopyState.FOLLOWS, CopyState.LATEST)
+
+
+class Replication(NamedTuple):
+    """The copies of one promotable resource."""
+
+    resource: str
+    kind: str
+    """How the service shows its replication (`ServiceEntry.replication`); empty if only by its scores."""
+    copies: tuple[DataCopy, ...]
+    settling: bool = False
+    """Whether an instance has started or changed its role so recently that the replicas may not have
+    connected yet, or their agent may not have noticed it."""
+
+    @property
+    def primaries(self) -> list[str]:
+        return [copy.node for copy in self.copies if copy.promoted]
+
+    @property
+    def replicas(self) -> list[DataCopy]:
+        """Returns the copies that run without being promoted."""
+        return [copy for copy in self.copies if copy.running and not copy.promoted]
+
+    @property
+    def current(self) -> list[str]:
+        """Returns the nodes that are known to have the newest data."""
+        return [copy.node for copy in self.copies if copy.is_current]
+
+    def objection(self, node: str) -> str:
+        """Returns why the copy on a node must not be promoted, or an empty string."""
+        return next((copy.objection for copy in self.copies if copy.node == node), "")
+
+
+class Replications(NamedTuple):
+    """The replication of each promotable resource, by the ID of its primitive."""
+
+    by_id: Mapping[str, Replication]
+
+    @staticmethod
+    def derived(facts: Facts) -> Replications | Unknown:
+        cluster, pacemaker = facts.get(ClusterState), facts.get(Pacemaker)
+        if isinstance(cluster, Unknown):
+            return cluster
+        file, asked = facts.get(PacemakerFile), facts.get(ReplicaReports)
+        taken = facts.get(CollectionTime)
+        return read_replications(
+            cluster,
+            None if isinstance(pacemaker, Unknown) else pacemaker,
+            None if isinstance(file, Unknown) else file.cib,
+            () if isinstance(asked, Unknown) else asked.reports,
+            0 if isinstance(taken, Unknown) else taken.seconds,
+        )
+
+    def objections(self) -> dict[tuple[str, str], str]:
+        """Returns why each copy must not be promoted, by resource and node."""
+        return {
+            (id_, copy.node): copy.objection
+            for id_, replication in self.by_id.items()
+            for copy in replication.copies
+            if copy.objection
+        }
+
+
+def score_attribute(resource: str) -> str:
+    return f"master-{resource}"
+
+
+def read_replications(
+    cluster: ClusterState,
+    pacemaker: Pacemaker | None,
+    cib: Element | None = None,
+    reports: Collection[ReplicaReport] = (),
+    now: float = 0,
+    attributes: Attributes | None = None,
+) -> Replications:
+    """Returns the model for a cluster. Without a configuration, as in a pasted status, only attributes with
+    unmistakable names count. `cib` and `now` tell how long ago the roles have changed. `attributes`
+    replaces those of `cluster` and `pacemaker`."""
+    replications = {}
+    for instances in by_resource(cluster):
+        resource = pacemaker.resources.get(instances.id) if pacemaker else None
+        roles = {instance.role.lower() for instance in instances.instances}
+        if resource.promotable if resource else roles & {*PROMOTED_ROLES, *UNPROMOTED_ROLES}:
+            attributes = attributes or _node_attributes(cluster, pacemaker)
+            reader = _CopyReader(instances, resource, attributes, pacemaker)
+            asked = {report.node: report for report in reports if report.resource == instances.id}
+            copies = reader.copies([node.name for node in cluster.nodes], asked)
+            recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
+            settling = cluster.at_work or (recent and now > 0)
+            replications[instances.id] = Replication(instances.id, reader.kind, copies, settling)
+    return Replications(replications)
+
+
+def _node_attributes(cluster: ClusterState, pacemaker: Pacemaker | None) -> Attributes:
+    # A status lacks the permanent attributes of offline nodes, which may name the last primary.
+    by_node = {
+        node.name or "": {setting.name: setting.value or "" for setting in node.attributes.all}
+        for node in (pacemaker.nodes if pacemaker else ())
+    }
+    for node, name, value in cluster.attributes:
+        by_node.setdefault(node, {})[without_instance_number(name)] = value
+    return by_node
+
+
+def _last_role_change(cib: Element | None, resource: str) -> float:
+    """Returns when the last start, promotion or demotion of a resource ended, in seconds since the epoch."""
+    status = cib.first("status") if cib is not None else None
+    ends = (
+        (values.integer(operation.get("last-rc-change") or "") or 0)
+        + (values.integer(operation.get("exec-time") or "") or 0) / 1000
+        for history in (status.walk() if status is not None else ())
+        if history.tag == "lrm_resource" and without_instance_number(history.id) == resource
+        for operation in history.children
+        if operation.get("operation") in ("start", "promote", "demote")
+    )
+    return max(ends, default=0)
+
+
+def _settling_seconds(resource: Resource | None, asked: Collection[str]) -> float:
+    """Returns how long after a change of roles a broken replica may be normal. Attributes are only updated
+    by the next monitor."""
+    intervals = (
+        (values.interval(operation.interval) or 0) / 1000
+        for operation in (resource.operations if resource and not asked else ())
+        if operation.name == "monitor"
+    )
+    return CONNECT_SECONDS + min(max(intervals, default=0), MONITOR_SECONDS_MAX)
+
+
+_Reading = tuple[CopyState, str, str]
+"""The state of a copy, a clause about it, and the attribute that shows it."""
+_UNKNOWN: _Reading = CopyState.UNKNOWN, "", ""
+_DISCONNECTED = "it is not connected to the primary"
+
+
+class _CopyReader:
+    """Reads the copies of one resource from the attributes that its agent sets."""
+
+    def __init__(
+        self,
+        instances: Instances,
+        resource: Resource | None,
+        attributes: Attributes,
+        pacemaker: Pacemaker | None,
+    ) -> None:
+        self.id, self.resource, self.attributes = instances.id, resource, attributes
+        self.running = instances.nodes
+        self.primaries = [
+            node
+            for instance in instances.instances
+            if instance.role.lower() in PROMOTED_ROLES
+            for node in instance.nodes
+        ]
+        self.kind = replication_kind(resource) if resource else ""
+        if any(f"{self.id}-data-status" in known for known in attributes.values()):
+            self.kind = "pgsql"
+        self.fence = _drbd_fence(pacemaker, resource) if pacemaker and resource else None
+
+    def copies(self, nodes: list[str], asked: Mapping[str, ReplicaReport]) -> tuple[DataCopy, ...]:
+        names = dict.fromkeys((*nodes, *self.running))
+        copies = (self._copy(node, asked.get(node)) for node in names)
+        return tuple(copy for copy in copies if copy.running or copy.report.line)
+
+    def _copy(self, node: str, asked: ReplicaReport | None) -> DataCopy:
+        known, promoted = self.attributes.get(node, {}), node in self.primaries
+        score = values.score(known.get(score_attribute(self.id), ""))
+        state, text, name = self._read(node, known, score)
+        # A stopped copy and a former primary keep their attributes until the primary's agent replaces them.
+        outdated = state is CopyState.LATEST or node not in self.running
+        if promoted or (self.primaries and outdated):
+            state, text = CopyState.LATEST if promoted else CopyState.UNKNOWN, ""
+        name = name or score_attribute(self.id)
+        line = f"{node}: {name}={known[name]}" if name in known else ""
+        report = ReplicaReport(self.id, node, state, text, "crm_mon -1 -A", line)
+        # The agent of Redis offers every instance for promotion, so there no answer is an objection, too.
+        answered = asked and (asked.state is not CopyState.UNKNOWN or self.kind == "redis")
+        if asked and answered and self.primaries and not promoted:
+            report = asked
+        objection = ""
+        if report.state in (CopyState.BROKEN, CopyState.CATCHING_UP) or report is asked:
+            objection = "" if report.state is CopyState.FOLLOWS else report.text
+        if not objection and (score or 0) < 0:
+            objection = f"its agent forbids that with the score {known[score_attribute(self.id)]}"
+        if self.fence and node != self.fence[1]:
+            objection = f"DRBD has marked its data as outdated (location '{self.fence[0]}')"
+        running = node in self.running
+        return DataCopy(
+            node, running, promoted, score, report, objection * (running and not promoted)
+        )
+
+    def _parameter(self, name: str) -> str:
+        return setting_text(self.resource.param(name)) if self.resource else ""
+
+    def _read(self, node: str, known: Mapping[str, str], score: int | None) -> _Reading:
+        if self.kind == "pgsql":
+            return self._read_pgsql(known)
+        if self.kind == "hana":
+            return self._read_hana(known)
+        if self.kind == "mysql" and node in self.running:
+            return self._read_mysql(known)
+        if self.kind == "paf" and score is not None:
+            return _read_paf(score)
+        if self.kind == "drbd" and node in self.running:
+            return self._read_drbd(score)
+        return _UNKNOWN
+
+    def _read_pgsql(self, known: Mapping[str, str]) -> _Reading:
+        """Reads the state and sync_state of pg_stat_replication, which the primary's agent copies."""
+        name = f"{self.id}-data-status"
+        status = known.get(name, "").partition("|")[0]
+        if status in ("", "LATEST", "STREAMING"):
+            states = {"LATEST": CopyState.LATEST, "STREAMING": CopyState.FOLLOWS}
+            return states.get(status, CopyState.UNKNOWN), "", name
+        if status == "DISCONNECT":
+            return CopyState.BROKEN, _DISCONNECTED, name
+        return CopyState.CATCHING_UP, "it does not have all of the primary's data yet", name
+
+    def _read_hana(self, known: Mapping[str, str]) -> _Reading:
+        name = f"hana_{self._parameter('SID').lower()}_sync_state"
+        if known.get(name) == "SFAIL":
+            return CopyState.BROKEN, "it is not in sync with the primary (SFAIL)", name
+        states = {"PRIM": CopyState.LATEST, "SOK": CopyState.FOLLOWS}
+        return states.get(known.get(name, ""), CopyState.UNKNOWN), "", name
+
+    def _read_mysql(self, known: Mapping[str, str]) -> _Reading:
+        """Reads the attribute for the addresses of readers. The score stays positive if replication stops.
+        The agent `mariadb` never sets that attribute to 1 on a replica."""
+        name = self._parameter("reader_attribute") or "readable"
+        if not (
+            self.resource and is_agent(self.resource, "ocf:heartbeat:mysql") and self.primaries
+        ):
+            return _UNKNOWN
+        if known.get(name) == "0":
+            return CopyState.BROKEN, "it has stopped replicating, or exceeds max_slave_lag", name
+        return (CopyState.FOLLOWS, "", name) if known.get(name) == "1" else _UNKNOWN
+
+    def _read_drbd(self, score: int | None) -> _Reading:
+        """Reads the score, which is one of four: for a disk that is only consistent, for access to the good
+        disk of a peer, for a good disk without a peer, and for a good disk with one."""
+        levels = (self._parameter("adjust_master_score") or "5 10 1000 10000").split()
+        matches = [number for number, level in enumerate(levels) if values.score(level) == score]
+        if matches == [3]:
+            return CopyState.FOLLOWS, "", ""
+        if matches == [1]:
+            return CopyState.CATCHING_UP, "its own disk is not up to date", ""
+        if self.primaries and (matches == [0] or (matches == [2] and len(self.running) == 2)):
+            return CopyState.BROKEN, _DISCONNECTED, ""
+        return _UNKNOWN
+
+
+def _read_paf(score: int) -> _Reading:
+    if score == _PAF_DISCONNECTED:
+        return CopyState.BROKEN, _DISCONNECTED, ""
+    if score == _PAF_STARTING:
+        return CopyState.CATCHING_UP, "it is still starting to replicate", ""
+    if score < 0:
+        return CopyState.BROKEN, "it lags behind the primary by more than maxlag", ""
+    # A demoted primary has the score 1 until the new primary has seen it.
+    if score <= 1:
+        return _UNKNOWN
+    return CopyState.LATEST if score == _PAF_PRIMARY else CopyState.FOLLOWS, "", ""
+
+
+def _drbd_fence(pacemaker: Pacemaker, resource: Resource) -> tuple[str, str] | None:
+    """Returns the ID of DRBD's fencing constraint for a resource, and the only node that it allows."""
+    for location in pacemaker.locations:
+        if location.id.startswith(DRBD_FENCE_PREFIX) and (
+            location.element.get("rsc") == resource.top.id
+        ):
+            for expression in location.element.walk():
+                if (expression.get("attribute"), expression.get("operation")) == ("#uname", "ne"):
+                    return location.id, expression.get("value") or ""
+    return None
+
+
+def replication_kind(resource: Resource) -> str:
+    """Returns how a resource shows its replication; empty if only by its scores."""
+    # Galera has no replicas: an instance is promoted once it has joined.
+    return "" if is_agent(resource, "ocf:heartbeat:galera") else service_of(resource).replication
+
+
+def pgsql_lock(resource: Resource) -> str:
+    """Returns the file with which the agent pgsql keeps a former primary from starting; empty for other
+    resources."""
+    replicates = setting_text(resource.param("rep_mode")) not in ("", "none", "slave")
+    if not (is_agent(resource, "ocf:heartbeat:pgsql") and replicates):
+        return ""
+    return f"{setting_text(resource.param('tmpdir')) or '/var/lib/pgsql/tmp'}/PGSQL.lock"
+
+
+def why_not_rejoining(resource: Resource) -> str:
+    """Returns why a former primary does not come back as a replica by itself after a switchover, or an
+    empty string if it does."""
+    if resource.promotable is False:
+        return ""
+    registers = setting_text(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
+    if is_agent(resource, *HANA_AGENTS) and not registers:
+        return "AUTOMATED_REGISTER is not true, so it must be registered with hdbnsutil first"
+    # Even an orderly demotion removes the lock file only if no replica is running.
+    lock = pgsql_lock(resource)
+    return lock and f"it must be resynchronized first, and {lock} removed"

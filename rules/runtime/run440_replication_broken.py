@@ -1,0 +1,141 @@
+"""# RUN440 replication-broken
+
+A replica runs, but does not follow its primary.
+
+## Why
+
+Pacemaker shows such a replica as healthy. But new data is only on the primary. If that fails, either nothing is
+promoted, or a replica with old data is, and the latest writes are lost.
+
+hadoctor reads the promotion scores and attributes of the agents for PostgreSQL, MySQL, DRBD and HANA, and asks Redis
+and MariaDB on their sockets. Of any other agent it only knows whether it forbids the promotion of every replica.
+
+A replica that is catching up is only mentioned. Right after a start or a failover, replicas get time to connect.
+
+## When to ignore it
+
+While you rebuild the replica.
+
+## Bad
+
+```crm
+primitive db pgsql params rep_mode=sync
+clone dbs db meta promotable=true
+```
+```facts two-nodes
+{"ClusterState": {
+  "resources": [{"id": "db", "agent": "ocf:heartbeat:pgsql", "role": "Promoted", "nodes": ["node1"]},
+                {"id": "db", "agent": "ocf:heartbeat:pgsql", "role": "Unpromoted", "nodes": ["node2"]}],
+  "attributes": [{"node": "node2", "name": "db-data-status", "value": "DISCONNECT"}]
+}}
+```
+
+## Good
+
+```crm
+primitive db pgsql params rep_mode=sync
+clone dbs db meta promotable=true
+```
+```facts two-nodes
+{"ClusterState": {
+  "resources": [{"id": "db", "agent": "ocf:heartbeat:pgsql", "role": "Promoted", "nodes": ["node1"]},
+                {"id": "db", "agent": "ocf:heartbeat:pgsql", "role": "Unpromoted", "nodes": ["node2"]}],
+  "attributes": [{"node": "node2", "name": "db-data-status", "value": "STREAMING|SYNC"}]
+}}
+```
+
+## Sources
+
+* the agents pgsql, mysql and redis of resource-agents 4.12, pgsqlms of PAF 2.3, and drbd of drbd-utils
+* SAPHanaSR-showAttr(8)
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.events import quote_best_line
+from hadoctor.facts.node.applications import Drbd
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import (
+    CopyState,
+    DataCopy,
+    ReplicaReports,
+    Replication,
+    Replications,
+)
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.phrase import listed
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import node, resources
+
+
+@rule(
+    "RUN440",
+    severity=Severity.WARNING,
+    since="0.3",
+    layer="resources",
+    when=When.NOW,
+    noted=True,
+    shows=Condition.DIVERGING,
+)
+def replication_broken(
+    replications: Replications,
+    cluster: ClusterState,
+    asked: ReplicaReports | Unknown,
+    drbd: Drbd | Unknown,
+) -> Findings:
+    for replication in replications.by_id.values():
+        # DRBD's own state has rules of its own, and so has HANA's in a pasted status.
+        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.unshown)}
+        if replication.primaries and not has_own_rule.get(replication.kind):
+            for copy in replication.replicas:
+                yield from _judge_replica(replication, copy, asked)
+
+
+def _judge_replica(
+    replication: Replication, copy: DataCopy, asked: ReplicaReports | Unknown
+) -> Findings:
+    report, name = copy.report, replication.resource
+    at = evidence(report.source, report.line)
+    about = (*resources(name), node(copy.node))
+    # Some agents forbid the promotion of single replicas by design.
+    all_vetoed = not replication.kind and all(other.objection for other in replication.replicas)
+    if report.state is CopyState.CATCHING_UP and not replication.settling:
+        yield Finding(
+            f"the replica of '{name}' on {copy.node} is catching up: {report.text}",
+            at,
+            why="it cannot take over until it is current",
+            severity=Severity.INFO,
+            about=about,
+        )
+    elif report.state is CopyState.UNKNOWN and replication.kind:
+        yield Unchecked(f"'{name}' on {copy.node}: {report.text or 'its agent shows no state'}", at)
+    elif (all_vetoed or not copy.is_current) and copy.objection and replication.settling:
+        yield Unchecked(f"'{name}' has just started or failed over; try again in a minute", at)
+    elif report.state is CopyState.BROKEN or all_vetoed:
+        primaries = listed(replication.primaries)
+        problem = "cannot be promoted" if all_vetoed else "does not follow the primary"
+        finding = Finding(
+            f"the replica of '{name}' on {copy.node} {problem}: {copy.objection}",
+            at,
+            why=_consequence(replication, copy),
+            fix=guided(
+                f"find the reason in the service's log on {copy.node}, and repair that replica;"
+                f" until then keep '{name}' promoted on {primaries}"
+            ),
+            about=about,
+        )
+        errors = () if isinstance(asked, Unknown) else asked.errors
+        for error in (error for error in errors if error[:2] == report[:2]):
+            finding = finding.quoting(copy.node, quote_best_line([error.line]))._replace(
+                at=evidence(error.source, error.line), notes=(Note(at, "its state"),)
+            )
+        yield finding
+
+
+def _consequence(replication: Replication, copy: DataCopy) -> str:
+    primaries = listed(replication.primaries)
+    if (copy.score or 0) > 0:
+        return f"if {primaries} fails, the cluster may still promote {copy.node}, and lose the latest writes"
+    if all(other.objection for other in replication.replicas):
+        return f"if {primaries} fails, nothing is promoted"
+    return f"{copy.node} cannot take over"
