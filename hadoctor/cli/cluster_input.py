@@ -16,6 +16,7 @@ from hadoctor.collect.inputs import language, pacemaker
 from hadoctor.collect.inputs.language import NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
@@ -62,6 +63,18 @@ class ClusterInput(NamedTuple):
         """Returns a scheduler with the timeout `limit` in seconds. With --all or --on, it runs on the node
         that the configuration comes from."""
         return Scheduler(limit, self.route)
+
+    def state(self) -> ClusterState | None:
+        """Returns the state that crm_mon printed, or else hadoctor's own reading of the status in the CIB."""
+        if isinstance(state := self.facts.get(ClusterState), ClusterState):
+            return state if state.nodes and state.resources else None
+        if not has_status(self.file):
+            return None
+        from hadoctor.collect.bundle.status import CibStatus
+        from hadoctor.collect.probe.query import parse_xml_output
+
+        cib = parse_xml_output("", self.file.source.data.decode("utf-8", "replace"))
+        return CibStatus(cib, self.pacemaker).cluster(self.taken) if cib else None
 
     def situation(self, scheduler: Scheduler) -> Situation:
         return build_situation(

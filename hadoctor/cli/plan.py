@@ -46,6 +46,7 @@ from hadoctor.engine.baseline import finding_objects, fingerprint
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
@@ -386,7 +387,8 @@ class _Predictor:
             conf_facts.get(Corosync),
             isinstance(cluster.facts.get(Template), Template),
         )
-        replications = cluster.facts.get(Replications)
+        state = cluster.state()
+        replications = cluster.facts.with_({ClusterState: state} if state else {}).get(Replications)
         old = OldCluster(
             ConfigurationText(cluster.pacemaker, cluster.file, template),
             old_corosync if isinstance(old_corosync, Corosync) else None,

@@ -66,6 +66,7 @@ from hadoctor.thing import resources
     layer="resources",
     when=When.NOW,
     causes=Condition.RESOURCE_STOPPED,
+    explains=Condition.NOT_PROMOTABLE,
 )
 def only_current_copy_down(
     replications: Replications, cluster: ClusterState, pacemaker: Pacemaker | Unknown

@@ -160,7 +160,12 @@ class ResourceFailure(Obstacle):
                 f"the {'probe' if probe else task} of '{self.id}' failed on {self.node} ({meaning})"
             )
             if exit_reason := last.get("exit-reason"):
-                details.append(f"the agent said: {self.cluster.mask_message(exit_reason)}")
+                is_unit = self.resource.agent and self.resource.agent.class_ in (
+                    "systemd",
+                    "service",
+                )
+                source = "systemd reported" if is_unit else "the agent said"
+                details.append(f"{source}: {self.cluster.mask_message(exit_reason)}")
             if code == _FATAL_EXIT_CODE:
                 details.append("this error keeps it off all nodes")
             for operation in self.resource.operations:
