@@ -52,6 +52,8 @@ _MIN_WRAPPED_LENGTH = 30
 """Only a value longer than this may have been broken across lines (see `_WRAPPED`)."""
 _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
+_ORACLE_CLIENTS = (b"sqlplus", b"rman", b"dgmgrl", b"expdp", b"impdp", b"sqlldr")
+"""The programs that take a login as `user/password@database`."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
 
@@ -177,6 +179,10 @@ def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
         header = rb"[Aa]uthorization[\"']?: ?[\"']?(?:[Bb]asic|[Bb]earer|[Tt]oken) ([\w.~+/=-]+)"
         for pattern in (header, rb"Bearer ([\w.~+/=-]{16,})"):
             yield from (match.span(1) for match in re.finditer(pattern, text))
+    if any(program in text for program in _ORACLE_CLIENTS):
+        login = rb"(?:%s)(?: +-\w+){0,4} +(?:\w+[ =])?[\"']?[\w#$]+/(\"[^\"]+\"|[^\s@\"']+)"
+        matches = re.finditer(login % b"|".join(_ORACLE_CLIENTS), text)
+        yield from (match.span(1) for match in matches)
     if b"assword: " in text:
         # The cause of a failure stays: "wrong password: access denied", "Password: su: failure", and
         # MySQL's "(using password: YES)".

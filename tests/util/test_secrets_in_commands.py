@@ -38,6 +38,8 @@ def test_other_values_stay() -> None:
     "message",
     [
         b"login failed, password: %s",
+        b"ERROR: sqlplus system/%s@ORCL failed",
+        b"rman target sys/%s failed",
         b"curl failed: Authorization: Basic %s (401)",
         b'sent {"user": "ha", "password": "%s"}',
         b'<nvpair name="password" value="%s"/><lrm_rsc_op exit-reason="login failed with %s"/>',
