@@ -51,6 +51,18 @@ CASES = [
     (f"{BASH}{PCS} # it's - one\n", "'s -", f"\u2019s {DASH}", ""),
     (f'{BASH}echo "pcs"\n{PCS}\n', '"pcs"', f"{OPEN}pcs{CLOSE}", ""),
 ]
+# The same for mistakes that only a person can correct.
+CUT_SHORT = [
+    (f"{BASH}{PCS} 'fake=n1:1;n2:2'\n", "'", "", "semicolon"),
+    (f"{BASH}{PCS} \\\n  fake=1\n", "\\", "\\ # one", "comment"),
+    (f"{BASH}{PCS} \\\n  fake=1\n", " \\", "", "not continued"),
+    (f"{BASH}{PCS} \\\n  fake=1 meta priority=1\n", "\\", "\\\n", "not continued"),
+    (f"{BASH}{CRM} \\\nparams fake=1\n", " \\", "", "not continued"),
+    (f"{BASH}if true; then\n{PCS}\nfi\n", "fi\n", "", "'fi' is missing"),
+    (f"{BASH}for n in 1; do\n{PCS}\ndone\n", "done\n", "", "'done' is missing"),
+    (f"{BASH}{PCS}\ntrue\n", "\ntrue", "; true", ""),
+    (f"{BASH}{PCS}\ntrue\n", "true", "count=1", ""),
+]
 
 
 def damage(text, name="setup.sh"):
@@ -87,7 +99,7 @@ def test_the_cause_is_named_and_fixed(meant, old, new, word):
 
 
 @pytest.mark.real
-@pytest.mark.parametrize(("meant", "old", "new", "word"), CASES)
+@pytest.mark.parametrize(("meant", "old", "new", "word"), CASES + CUT_SHORT)
 def test_bash_agrees(meant, old, new, word, tmp_path):
     require_crm()
     require(None if shutil.which("pcs") and shutil.which("crm") else "pcs or crm is not installed")
@@ -111,6 +123,12 @@ def test_bash_agrees(meant, old, new, word, tmp_path):
 def test_what_is_only_a_guess_is_not_written(text, word):
     assert [word in message for message in damage(text)] == [True]
     assert fixed(text.encode(), "setup.sh") == text.encode()
+
+
+@pytest.mark.parametrize(("meant", "old", "new", "word"), CUT_SHORT)
+def test_a_command_that_the_shell_cuts_short(meant, old, new, word):
+    assert any(word in message for message in damage(meant.replace(old, new))) == bool(word)
+    assert not damage(meant)
 
 
 def test_an_indented_end_marker():

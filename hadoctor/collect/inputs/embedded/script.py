@@ -455,12 +455,15 @@ def _for_crm(piece: Piece) -> Piece:
 
 _FAILS_WITH_CR = r"(?m)(?:\A#![^\r\n]*|(?:^|[; \t])(?:fi|done|esac)|^[ \t]*\})(\r+)$"
 """A line end with which the whole script fails: the interpreter is not found, or a keyword is none."""
+_SEMICOLON = "a semicolon without quotes ends the command"
+_LOST_BACKSLASH = "the next words belong to this command, but the line is not continued"
+_COMMENT = "a comment after a backslash, so the line is not continued"
 _SAFE_REPLACEMENTS = ("", " ", "-", "--", '"', "'")
 """Other characters could become syntax of the shell that nobody meant."""
 
 
 class Fault(NamedTuple):
-    """A place in a script at which a shell does something else than what hadoctor has read."""
+    """A place in a script at which a shell does something else than what was meant."""
 
     cause: str
     at: Span
@@ -473,7 +476,7 @@ class Fault(NamedTuple):
 def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> list[Fault]:
     """Returns the faults of a script that affect its pcs and crm commands, in order. A text that is not run
     as it is has none."""
-    if not (flow.forgiven or b"\r" in file.data or not file.data.isascii()) or not runs_as_is(file):
+    if not runs_as_is(file):
         return []
     lines = list(_LOGICAL_LINE.finditer(file.text))
     starts = [line.start() for line in lines]
@@ -493,6 +496,9 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
                 last_line = line_of(call.input.content.value[-1].end - 1)
                 after_input.setdefault(last_line + 1, []).append(call)
     found = [fault for n in on_line for fault in _look_alikes(file, lines[n], on_line[n])]
+    found += (fault for n in on_line for fault in _early_ends(file, flow, lines[n], on_line[n]))
+    if on_line and (unclosed := _unclosed_block(file)):
+        found.append(unclosed)
     for damage, start, end in dict.fromkeys(flow.forgiven):
         at = origin(flow.source.span(start, end))
         calls = (after_input if damage is Damage.MARKER else on_line).get(line_of(start))
@@ -507,6 +513,44 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
         # Jinja writes LF, whatever the line ends of the template are.
         found = [fault for fault in found if fault.cause != Damage.CR.value]
     return sorted(found, key=lambda fault: fault.at.start)
+
+
+def _early_ends(
+    file: Source, flow: ShellFlow, line: re.Match[str], calls: Sequence[Call]
+) -> Iterator[Fault]:
+    """Yields a fault if the shell ends a command of this line before the words that belong to it."""
+    indentation = re.match(r"[ \t]*", line[0])
+    assert indentation is not None
+    # An assignment is valid on its own, so it only counts if it is indented like a continuation.
+    assignment = rf"{indentation[0]}[ \t]+[a-z][\w-]*=[^\s$`(]+[ \t\\]*$"
+    parameters = r"[ \t]*(?:[\w-]+=\S* +)*(?:(?:op|meta|params) +[a-z]|--[a-z])"
+    ends = {
+        _SEMICOLON: r"(;)[\w.-]+:\S",
+        _LOST_BACKSLASH: rf"(?m)[ \t]*(\\?)\r?\n(?:[ \t]*\r?\n)?(?:{parameters}|{assignment})",
+    }
+    for call in calls:
+        words = [word.written for word in call.program.arguments]
+        places = [origin(flow.source.span(word[0].start, word[-1].end)) for word in words]
+        places = [place for place in places if line.start() <= place.start < line.end()]
+        for place in places:
+            if match := re.compile(r"\\[ \t]+#").match(file.text, place.start):
+                yield Fault(_COMMENT, file.span(*match.span()), None, [call])
+                return
+        for cause, pattern in ends.items() if places else ():
+            if match := re.compile(pattern).match(file.text, places[-1].end):
+                yield Fault(cause, file.span(*match.span(1)), None, [call])
+
+
+def _unclosed_block(file: Source) -> Fault | None:
+    """Returns a fault for an `if` or a loop whose closing keyword occurs nowhere after it."""
+    for opening, closing in (("then", "fi"), ("do", "done")):
+        last = max((match.end() for match in re.finditer(rf"\b{closing}\b", file.text)), default=0)
+        head = re.compile(rf"(?m)^[ \t]*(?:if|for|while|until) [^\n#]{{1,300}}; *({opening})\r?$")
+        # In a here-document, the line may be in another language.
+        if (match := head.search(file.text, last)) and "<<" not in file.text[: match.start()]:
+            cause = f"'{closing}' is missing, so the shell stops here"
+            return Fault(cause, file.span(*match.span(1)), None)
+    return None
 
 
 def _breaks(damage: Damage, at: Span, call: Call) -> bool:
@@ -570,12 +614,14 @@ def _finding(alike: Sequence[Fault]) -> Finding:
     elif first.cause == Damage.CR.value and re.match(r".*\r\n", file.text):
         ends = re.finditer(r"(?<!\r)\r+(?=\n)", file.text)
         fix = Fix("use LF as the line end", tuple(Edit(file.span(*cr.span()), "") for cr in ends))
+    read_as_written = first.cause in (_SEMICOLON, _LOST_BACKSLASH, _COMMENT)
     lines = {fault.at.line: fault.at for fault in reversed(alike)}
     return Finding(
         first.cause,
         first.at,
         tuple(Note(lines[line], "here too") for line in sorted(lines)[1:]),
-        why="the command fails or does something else; other findings are about what was meant",
+        why="the command fails or does something else"
+        + ("" if read_as_written else "; other findings are about what was meant"),
         fix=fix,
     )
 
