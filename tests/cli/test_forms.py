@@ -5,6 +5,7 @@ import gzip
 import io
 import json
 import lzma
+import random
 import textwrap
 import time
 import zipfile
@@ -17,6 +18,7 @@ from hadoctor.collect.logs import read_log_files
 from hadoctor.collect.pasted.part import restored_lines
 from hadoctor.collect.pasted.split import split
 from hadoctor.facts.logs.records import parse_stamp
+from tests.extent import EVERYTHING
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 SAMPLES = FIXTURES / "forms"
@@ -108,6 +110,7 @@ WRAPPED = {
 }
 CUT = {"pager": cut(80, ">"), "ellipsis": cut(80, "…"), "dots": cut(80, "..."), "cut": cut(80, "")}
 FORMS = {**ENCODED, **PREFIXED, **WRAPPED, **CUT, "priority": each("<29>{line}")}
+FORMS["no-break spaces"] = by_line(lambda line: line.replace(" ", "\u00a0"))
 
 # The command line, its input, the forms that keep its answer, and those that only must not pass.
 INTACT = [*ENCODED, *PREFIXED]
@@ -116,7 +119,7 @@ COMMANDS = {
     "plan": ("plan --no-config input --against before.crm", CRM, ENCODED, [*PREFIXED, "pager"]),
     "diagnose a status": ("diagnose --no-config input", STATUS, [*INTACT, "terminal"], CUT),
     "diagnose a log": ("diagnose --no-config input", LOG, [*INTACT, *WRAPPED, "priority"], CUT),
-    "history": ("history input", LOG, [*INTACT, *WRAPPED, "priority"], CUT),
+    "history": ("history input", LOG, [*INTACT, *WRAPPED, "priority", "no-break spaces"], CUT),
     "why": ("why elm2 input", LOG, [*INTACT, *WRAPPED, "priority"], CUT),
     "compare": (f"diagnose --no-config {FACTS}/n2.json --compare input", None, INTACT, ()),
 }
@@ -218,6 +221,40 @@ def test_cut_lines_are_reported(form, tmp_path):
 def test_a_single_cut_line(end, is_cut):
     line = f"{LOG.splitlines()[2]} {end}\n".encode()
     assert (Alteration.CUT in restored_lines(line).alterations) is is_cut
+
+
+@pytest.mark.parametrize("command", ["diagnose --no-config", "history"])
+def test_a_log_with_few_messages_that_are_all_cut(cli, command):
+    prefix = "Oct 12 10:00:01 node1.example.com pacemaker-controld[1740]:  notice: "
+    messages = ["Result of monitor operation for web on node1: not running"] * 2
+    messages += ["State transition S_IDLE -> S_POLICY_ENGINE"]
+    Path("input").write_bytes(CUT["cut"]("".join(f"{prefix}{text}\n" for text in messages)))
+    done = cli(f"{command} input")
+    assert (done.code, "cut off" in done.out) == (3, True)
+
+
+FAULTY_PASTES = [
+    path.parent
+    for path in sorted(FIXTURES.glob("pasted/*/expected"))
+    if path.read_text().startswith(("RUN", "DRB"))
+]
+NARROW = {"narrow pager": cut(50, ">"), "terminal of 72": folded(72)}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("folder", FAULTY_PASTES, ids=lambda folder: folder.name)
+def test_no_form_of_a_faulty_paste_passes(cli, folder):
+    """A cut without a mark is left out: if it hits a single line, nothing shows that text is gone."""
+    forms = {**PREFIXED, **WRAPPED, **CUT, **NARROW}
+    names = sorted(forms.keys() - {"cut"})
+    texts = {path.name: path.read_text() for path in folder.iterdir() if path.name != "expected"}
+    passed = []
+    for form in names if EVERYTHING else random.Random(folder.name).sample(names, 2):
+        for name, text in texts.items():
+            Path(name).write_bytes(forms[form](text))
+        if cli(f"diagnose --no-config {' '.join(sorted(texts))}").code not in (1, 3):
+            passed.append(form)
+    assert not passed
 
 
 def test_clean_logs_pass_through_untouched():

@@ -466,7 +466,11 @@ def _restore_block(data: bytes) -> tuple[bytes, tuple[Alteration, ...]]:
     """Restores some lines of a log. A cut line also loses its last word, which may be half a name."""
     displayed = as_displayed(data)
     text = displayed.text.removeprefix(BOM).encode("latin-1").decode("utf-8", "surrogateescape")
-    lines, alterations = restore_output([line.rstrip("\r") for line in text.split("\n")])
+    spaced = text.replace("\u00a0", " ")
+    lines, alterations = restore_output([line.rstrip("\r") for line in spaced.split("\n")])
+    # In an intact log, a no-break space is part of a message.
+    if re.search(r"\d\d:\d\d:\d\d\S*?\u00a0", text):
+        alterations = (Alteration.SPACES, *alterations)
     for at in _cut_lines(lines) if Alteration.CUT in alterations else ():
         lines[at] = lines[at].rpartition(" ")[0]
     restored = "\n".join(lines).encode("utf-8", "surrogateescape")
@@ -561,10 +565,17 @@ def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
         for at in entries
         if is_rest(at + 1) and (_LOG_LINE.match(lines[at]) or not lines[at + 1].startswith(" "))
     ]
-    exact = [re.sub(r"\d", "", lines[at]) for at in broken if widths[at] == width]
+    exact = [at for at in broken if widths[at] == width]
     # At the widths of mail programs, a few messages can fill their lines by chance.
-    enough = len(set(exact)) >= 4 if 68 <= width < 80 else len(exact) >= 2
-    in_words = enough and min(len(exact) / 0.6, sum(map(is_full, broken)) / 0.9) >= len(broken)
+    folded = [
+        re.sub(r"\d", "", line)
+        for at, line in enumerate(lines)
+        if widths[at] == width and is_rest(at + 1)
+    ]
+    enough = len(set(folded)) >= 4 if 68 <= width < 80 else len(folded) >= 2
+    in_words = (
+        exact and enough and min(len(exact) / 0.6, sum(map(is_full, broken)) / 0.9) >= len(broken)
+    )
     in_logs = [at for at in broken if _LOG_LINE.match(lines[at])]
     if not in_words and sum(map(overflows, in_logs)) < max(2, 0.8 * len(in_logs)):
         return lines
@@ -624,13 +635,22 @@ def _cut_lines(lines: Sequence[str]) -> list[int]:
     layouts = {tuple(map(len, lines[at].split())) for at in full}
     ends = {re.sub(r"\d", "0", lines[at][-1]) for at in full}
     many = len(layouts) >= 5 or (len(layouts) >= 3 and len(full) >= 0.3 * sum(map(bool, lengths)))
+    nearly_all = len(layouts) >= 2 and len(full) >= max(3, 0.75 * sum(map(bool, lengths)))
+    # A status has few long lines, but its heading is one of them.
+    has_cut_heading = any(len(line) == width and "Current DC: " in line for line in lines)
+    if nearly_all or (
+        has_cut_heading and len(full) > any("* Current DC" in lines[at] for at in full)
+    ):
+        return full
     # systemd ends its own messages about what it is doing with three dots.
     dotted = {
         tuple(map(len, lines[at].split()))
         for at in full
         if re.search(r"…|\.\.\.", lines[at]) and not re.search(r"\]: [A-Z][a-z]+ing ", lines[at])
     }
-    return full if (many and len(ends) >= 3) or len(dotted) >= 2 else []
+    # At the usual width of a terminal, one line with dots is enough.
+    has_dots = len(dotted) >= (1 if width == 80 else 2)
+    return full if (many and len(ends) >= 3) or has_dots else []
 
 
 # Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and PDFs.
