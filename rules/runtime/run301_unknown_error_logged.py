@@ -33,6 +33,7 @@ If the cluster works. Many warnings, and some errors, are harmless.
 """
 
 from hadoctor.command import sh
+from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.events import MAX_UNREAD_LINES, UNKNOWN_AGENT_ERROR, is_unread
 from hadoctor.facts.logs.unread import Trouble, trouble_in
 from hadoctor.facts.node.log import Log
@@ -66,11 +67,13 @@ def unknown_error_logged(log: Log) -> Findings:
         return
     lead, *others = unread[:MAX_UNREAD_LINES]
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
-    # If a daemon went down right after the message, the message counts as the cause of that.
+    # If a daemon went down right after the message, the message counts as the cause of that, unless it
+    # comes from systemd, which only reports the same exit.
     conditions = (
         later.shows
         for complaint, later in known
         if 0 <= complaint.first - lead.last <= EXIT_WINDOW_SECONDS
+        and not lead.line.startswith("systemd")
     )
     ended = next(filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE)
     if resource:
@@ -84,7 +87,10 @@ def unknown_error_logged(log: Log) -> Findings:
         f"the best lead is {what}: {text}",
         at=quote_complaint(lead),
         notes=tuple(Note(quote_complaint(other), "also not understood") for other in others),
-        why="hadoctor does not know this message, so it may be harmless",
+        why="the text does not show whether this was intended, or what led to it"
+        if not resource
+        and any(any(match_line(quoted.line, "history")) for quoted in (lead, *others))
+        else "hadoctor does not know this message, so it may be harmless",
         fix=guided(advice),
         layer="resources" if resource else "",
         causes=ended,

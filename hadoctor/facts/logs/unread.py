@@ -34,7 +34,7 @@ FAILURE_WORDS = (
     "|offline|faulty|degraded|aborting|aborted|hung|lockup|blocked for more|already in use|read-only"
     "|not running|not installed|not configured|no quorum|not quorate|inquorate|without quorum|fenced"
     "|to fence|requesting fencing|self-fence|-> no|-> down|-> diskless|-> outdated|-> standalone"
-    "|no active links|-> networkfailure|-> brokenpipe|-> timeout"
+    "|is busy|no active links|-> networkfailure|-> brokenpipe|-> timeout"
 ).split("|")
 _LEVELS = {
     **dict.fromkeys(("emerg", "alert", "crit", "critical", "fatal", "panic"), Trouble.CRITICAL),
@@ -81,7 +81,10 @@ def states_level(line: str) -> bool:
 def after_level(line: str) -> str:
     """Returns what follows a level such as `error: `, or else the whole line."""
     match = _LEVEL.search(line[:LINE_MAX])
-    return line[match.end() :].strip() or line if match and match[0].endswith(":") else line
+    # After a word of failure, `error:` is in the middle of the message.
+    if not match or not match[0].endswith(":") or _FAILURE_WORD.search(line, 0, match.start()):
+        return line
+    return line[match.end() :].strip() or line
 
 
 def _stated_level(line: str) -> Trouble | None:
