@@ -123,7 +123,7 @@ class Finding(NamedTuple):
     """The state that a log message reports. If the same state is in `causes`, the message also gives the
     reason."""
     guess: str = ""
-    """The likeliest cause of a symptom. It is added to the message if no other finding explains the
+    """The cause that the evidence points to. It is added to the message if no other finding explains the
     symptom."""
     common: str = ""
     """The part of the message that is the same on all nodes, if the message also has a node-specific part
@@ -132,6 +132,9 @@ class Finding(NamedTuple):
     """A copy of `Rule.reach`, set by the engine."""
     intents: tuple[Intent, ...] = ()
     """The states that a person may have set on purpose. A diagnosis adds who set them, and when."""
+    by_exclusion: bool = False
+    """Whether its cause is only what remains after others were ruled out. Such a finding never ranks above
+    a measured defect of the same nodes."""
 
     def quoting(self, program: str, log_text: str) -> Finding:
         """Returns this finding with a program's log text appended to its message. It still counts as the

@@ -1,4 +1,4 @@
-"""Adjusts the advice for a symptom to the nodes that were examined, and adds its likeliest cause."""
+"""Adjusts the advice for a symptom to the nodes that were examined, and adds its probable cause."""
 
 from __future__ import annotations
 
@@ -195,14 +195,14 @@ def _answers_ping(name: str, snapshots: Snapshots) -> bool:
 
 
 def with_likely_cause(cause: Cause, snapshots: Snapshots) -> Cause:
-    """Returns the cause with the likeliest explanation appended to its message.
+    """Returns the cause with the explanation that the evidence points to appended to its message.
 
     This applies only if a single node was examined. With several, the other nodes may have better evidence,
     and "this node" in the text would be ambiguous."""
     root = cause.finding
     if len(snapshots.members) > 1 or not root.finding.guess:
         return cause
-    message = f"{root.finding.message}; most likely {root.finding.guess}"
+    message = f"{root.finding.message}; the evidence suggests that {root.finding.guess}"
     return cause._replace(finding=root._replace(finding=root.finding._replace(message=message)))
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import reduce
+from itertools import chain
 from operator import or_
 
 from hadoctor.collect.snapshots import Roster
@@ -14,6 +15,7 @@ from hadoctor.diagnosis.graph import (
     CLUSTER_WIDE,
     ON_NAMED_NODES,
     PEER_SYMPTOMS,
+    UNOBSERVABLE,
     LocatedFinding,
     causal_role,
     cause_sort_key,
@@ -22,13 +24,15 @@ from hadoctor.diagnosis.graph import (
     is_measured,
     locate_findings,
     may_be_deliberate,
+    when_of,
 )
 from hadoctor.engine import Cause
 from hadoctor.engine.judge import best_informed
 from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import Trail
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, Severity
+from hadoctor.rule import When
 from hadoctor.thing import ThingKind, related
 
 
@@ -173,11 +177,17 @@ class CauseTree:
             if finding.role.effects or finding.role.shows or finding.role.explains or blocks:
                 kind = finding.reported.code, finding.reported.severity, finding.role, blocks
                 self._by_kind.setdefault(kind, []).append(number)
+        blockers = [n for n in order if _prevents_fencing(findings[n])]
+        self._blockers = {
+            number: own
+            for number in (order if blockers else ())
+            if (own := [n for n in blockers if _waits_for(findings[number], findings[n])])
+        }
+        """For each finding that waits for a fencing: the findings that say why it cannot work."""
         for number in order:
             # Skip a candidate that this finding itself explains, as that would make a cycle.
-            best = next(
-                (n for n in self._candidates(findings[number]) if self.root(n) != number), -1
-            )
+            candidates = chain(self._blockers.get(number, ()), self._candidates(findings[number]))
+            best = next((n for n in candidates if self.root(n) != number), -1)
             if best >= 0:
                 self.parents[number] = best
 
@@ -289,6 +299,8 @@ class CauseTree:
         return (
             # A constraint on the same resource is a better explanation than a lost node.
             not any(component.kind is ThingKind.RESOURCE for component in common),
+            # Resources do not wait for a lost node, but for its fencing.
+            number not in self._blockers,
             # Prefer a cause whose root is less severe than the symptom. An error is listed anyway, but a
             # warning would look unimportant without its effects.
             self.findings[self.root(number)].reported.severity >= symptom.reported.severity,
@@ -296,6 +308,28 @@ class CauseTree:
             finding_sort_key(cause),
             number,
         )
+
+
+def _prevents_fencing(finding: LocatedFinding) -> bool:
+    """Returns whether a finding says that fencing cannot work now, for the nodes that it names or for all."""
+    role, reported = finding.role, finding.reported
+    return (
+        bool((role.shows | role.certain) & (Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED))
+        # A network that is cut makes fencing fail only as one of many consequences.
+        and not role.causes & UNOBSERVABLE
+        and reported.severity is Severity.ERROR
+        and bool(finding.named or not _resource_names(finding))
+    )
+
+
+def _waits_for(symptom: LocatedFinding, blocker: LocatedFinding) -> bool:
+    """Returns whether `symptom` waits for a fencing that `blocker` prevents."""
+    waiting = Condition.NODE_UNCLEAN | Condition.FENCING_PENDING | Condition.RESOURCE_STOPPED
+    return bool(
+        symptom is not blocker
+        and symptom.role.shows & waiting
+        and symptom.named & (blocker.named or symptom.named)
+    )
 
 
 def _resource_names(finding: LocatedFinding) -> frozenset[str]:
@@ -358,7 +392,38 @@ def defects_first(ranked: Sequence[_RankedCause], examined: Sequence[str]) -> li
     ranked = move_before(next(unexplained, len(ranked)), ranked)
     if ranked and _lacks_a_reason(ranked[0][0]):
         ranked = move_before(0, ranked)
-    return [cause for _, cause in ranked]
+    return [cause for _, cause in _measured_first(ranked)]
+
+
+_SEPARATING = (
+    _PATH_CONDITIONS & ~Condition.PACKETS_LOST | Condition.PACKETS_REJECTED | Condition.NO_RING
+)
+
+
+def _measured_first(ranked: Sequence[_RankedCause]) -> list[_RankedCause]:
+    """Returns the causes with each finding by exclusion moved below the measured defects that can separate
+    the same nodes."""
+    ordered = list(ranked)
+    for guess in (entry for entry in ranked if entry[0].reported.finding.by_exclusion):
+        at = next(n for n, entry in enumerate(ordered) if entry is guess)
+        ordered[at:] = sorted(ordered[at:], key=lambda entry: not _outranks(entry[0], guess[0]))
+    return ordered
+
+
+def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
+    """Returns whether `measured` is a present defect that can separate the nodes that `guess` is about."""
+    role, reported = measured.role, measured.reported
+    separates = role.certain & _SEPARATING or (is_measured(reported) and role.causes & _SEPARATING)
+    nodes = guess.on.union(guess.named, *(guess.paths.pairs if guess.paths else ()))
+    links = _link_names(measured)
+    return bool(
+        separates
+        and not reported.finding.by_exclusion
+        and when_of(reported) in (When.NOW, When.STATE)
+        and measured.on & nodes
+        and (not measured.named or not guess.named or measured.named <= nodes)
+        and (not links or links >= _link_names(guess))
+    )
 
 
 def _lacks_a_reason(root: LocatedFinding) -> bool:

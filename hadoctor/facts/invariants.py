@@ -177,7 +177,8 @@ _NOT_JOINED = _NODE_GONE | Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condi
 def _pacemaker_members(facts: Facts) -> Results:
     stack, cluster = _known(facts, Stack), _known(facts, ClusterState)
     if cluster is None:
-        if stack and stack.corosync and stack.pacemaker_installed and not stack.pacemaker:
+        expected = stack and stack.configured and stack.corosync and stack.pacemaker_installed
+        if stack and expected and not stack.pacemaker:
             yield Breach("Pacemaker is not running", sh("systemctl status pacemaker"), _STACK_DOWN)
         return
     if cluster.starting:
@@ -322,22 +323,30 @@ def _fencing(facts: Facts) -> Results:
     elif not (predictor.has_fencing_method or pacemaker.services):
         yield "there are no resources and no fence devices yet"
     elif not predictor.has_fencing_method:
-        yield Breach("there is no fence device", CRM_MON, Condition.FENCING_BROKEN)
+        yield Breach("there is no fence device", CRM_MON, _CANNOT_FENCE)
     else:
         by_reason: dict[tuple[str, Severity], list[str]] = {}
         for name in targets:
             if why := predictor.why_not(name):
                 by_reason.setdefault((why, Severity.ERROR), []).append(name)
             elif why := _why_fencing_fails(name, predictor, cluster, facts):
-                by_reason.setdefault((why, Severity.WARNING), []).append(name)
+                lost = any(state.name == name and state.unclean for state in cluster.nodes)
+                severity = Severity.ERROR if lost and cluster.quorate else Severity.WARNING
+                by_reason.setdefault((why, severity), []).append(name)
         for (why, severity), names in by_reason.items():
             yield Breach(
                 f"{listed(names)} cannot be fenced: {why}",
                 sh("stonith_admin --list={}", names[0]),
-                Condition.FENCING_BROKEN | Condition.SBD_DOWN,
+                # A failed device does not say which node is affected, which matters once it is lost.
+                _CANNOT_FENCE
+                if severity is Severity.ERROR
+                else _CANNOT_FENCE | Condition.FENCE_DEVICE_FAILED,
                 tuple(map(node, names)),
                 severity,
             )
+
+
+_CANNOT_FENCE = Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED | Condition.SBD_DOWN
 
 
 def _why_fencing_fails(

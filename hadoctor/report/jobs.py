@@ -17,7 +17,7 @@ from hadoctor.repair.distribute import (
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Urgency
-from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.actions import Install, PeerCopy, Rollout, flatten
 from hadoctor.repair.step import Repair
 from hadoctor.repair.wanted import ManualStep
 from hadoctor.report import repairs
@@ -32,8 +32,17 @@ def choice_lines(planned: RepairPlan) -> Lines:
     if a job already cures the finding about it. The transfers are left out too, as `jobs_document` shows
     them."""
     settled = {symptom.code for job in planned.jobs for symptom in job.cures}
+    rollouts = (job.work for job in planned.jobs if isinstance(job.work, Rollout))
+    actions = (action for rollout in rollouts for action in flatten(rollout.actions))
+    paths = {
+        action.path
+        for action in actions
+        if isinstance(action, Install) and isinstance(action.content, PeerCopy)
+    }
     for proposal in planned.proposals:
-        if proposal.code not in settled:
+        installed = any(path.endswith(proposal.file) for path in paths)
+        # A rollout may have its own reason to choose a version.
+        if proposal.code not in settled and (isinstance(proposal.choice, Winner) or not installed):
             yield from distribution_document(proposal._replace(transfers=()))
 
 

@@ -52,7 +52,7 @@ from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import exposed_ports
+from hadoctor.model.firewall.obstacles import exposed_ports, obstacles
 from hadoctor.rule import Findings, rule
 
 
@@ -67,8 +67,10 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: FirewallContext) ->
     if isinstance(host, Unknown):
         return  # FW001 reports that.
     for opening in () if corosync.crypto.on else exposed_ports(crossing.rules, corosync, host):
+        blocks_nodes = any(obstacles(crossing.rules, corosync, host))
+        senders = "addresses outside the cluster" if blocks_nodes else "any address"
         yield Finding(
-            f"the firewall accepts {opening.what} from any address",
+            f"the firewall accepts {opening.what} from {senders}",
             evidence(opening.rule.place, opening.rule.text),
             why="encryption is off: anyone who can reach this port can impersonate a node",
             data=opening,

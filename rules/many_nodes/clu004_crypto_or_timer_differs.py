@@ -40,7 +40,8 @@ During an upgrade, if the file sets the transport and the cipher.
 * the daemon: exec/totemconfig.c
 """
 
-from hadoctor.facts.peers import Peers
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 
@@ -95,13 +96,29 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
             }
             at, notes = group_locations(groups, spans.__getitem__)
             yield Finding(
-                f"{name} differs between nodes with the same corosync.conf: {format_groups(groups)}",
+                f"{name} differs between the nodes, although their files agree on it: {format_groups(groups)}",
                 at,
                 notes,
                 why=WHY_SPLIT
                 if name in SPLITTING_SETTINGS
                 else "one node declares others lost while the rest still waits for them",
                 severity=None if name in SPLITTING_SETTINGS else Severity.WARNING,
-                fix=guided(f"set {name} in all files and reload them"),
+                fix=guided(_remedy(name, list(by_peer))),
                 about=minority_nodes(groups),
             )
+
+
+def _remedy(name: str, peers: list[Peer]) -> str:
+    sizes = {len(peer.corosync.nodes) for peer in peers}
+    sizes |= {
+        len(cmap.nodes)
+        for peer in peers
+        if isinstance(cmap := peer.get(RunningMap), RunningMap) and cmap.nodes
+    }
+    if name not in SPLITTING_SETTINGS and len(sizes) > 1:
+        return "it grows with the number of nodes, which differs: give all nodes the same nodelist, and reload it"
+    if all(peer.corosync.entry(f"totem.{name}") for peer in peers):
+        return "apply the files on all nodes: " + (
+            "restart corosync" if name in SPLITTING_SETTINGS else "corosync-cfgtool -R"
+        )
+    return f"set {name} in all files and reload them"

@@ -121,6 +121,7 @@ def path_broken(peers: Peers) -> Findings:
             fix=guided(fix),
             about=(*node_things(failure.blamed), *links(*link_numbers)),
             data=failure.paths(apart, exact=clue is not MEMBERS_CLUE),
+            by_exclusion=True,
         )
 
 
@@ -174,12 +175,12 @@ def _format_message(failure: PathFailure, lost: tuple[Pair, ...], link_numbers: 
 
 
 def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[str, str]:
-    """Returns the likely reason for the failure, and what to do."""
+    """Returns the possible reasons for the failure, and what to do."""
     sent = pings_by_pair(peers, link)
     if all(pair in sent and sent[pair].answered for pair in failure.pairs):
         return (
-            "ping gets through, so something probably filters corosync's port",
-            f"check the firewalls and security groups {failure.between}",
+            "ping gets through; possibilities: a firewall or security group filters corosync's port; one end uses another address or port",
+            f"check the firewalls and security groups {failure.between}; to see what arrives, on each end: tcpdump -n -i any udp",
         )
     return (
         "corosync runs on both ends, so the packets are lost on the way",

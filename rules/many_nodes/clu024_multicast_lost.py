@@ -120,6 +120,7 @@ def multicast_lost(peers: Peers) -> Findings:
             fix=FIX,
             about=(*node_things(failure.blamed), *links(*peers.links)),
             data=failure.paths(exact=False),
+            by_exclusion=True,
         )
 
 

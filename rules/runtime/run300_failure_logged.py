@@ -35,7 +35,10 @@ If the lines are old, and the cause is gone.
 * the sources of corosync, libknet, corosync-qdevice, Pacemaker, sbd, Proxmox VE, and the resource and fence agents
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.catalogue import reports_loss_of_quorum, with_system_error
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.membership import Quorate
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -43,10 +46,15 @@ from ._complaints import complaint_finding, known_complaints
 
 
 @rule("RUN300", severity=Severity.ERROR, when=When.NOW)
-def failure_logged(log: Log) -> Findings:
+def failure_logged(log: Log, quorate: Quorate | Unknown) -> Findings:
+    has_quorum = isinstance(quorate, Quorate) and quorate.value
     yield from (
-        complaint_finding(complaint, meaning, log)
+        complaint_finding(
+            complaint, with_system_error(meaning, complaint.kind, complaint.line), log
+        )
         for complaint, meaning in known_complaints(log)
         # A rule of RUN009 reports the messages that are `owned`.
         if not meaning.owned
+        # The output of a status command is newer than the log.
+        if not (has_quorum and reports_loss_of_quorum(complaint.kind))
     )

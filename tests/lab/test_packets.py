@@ -28,7 +28,7 @@ FIRST = re.compile(
 
 def first(node: Node, *options: str) -> str:
     """The first finding, in one line."""
-    text = node.hadoctor("diagnose", "--color", "never", *options).out
+    text = node.hadoctor("diagnose", "-v", "--color", "never", *options).out
     found = FIRST.search(text)
     return " ".join(found[0].split()) if found else text
 
@@ -75,7 +75,7 @@ FAULTS = (
     Fault(
         "down",
         lambda c: c["n2"].stop("corosync"),
-        "^error RUN029 .*ruled out: power or cable.*most likely corosync is not running on n2",
+        "^error RUN029 .*ruled out: power or cable.*the evidence suggests that corosync is not running on n2",
     ),
     Fault("never-leave", lambda c: tc(c["n1"], "egress"), "^error NET351 .*to n2 never leave"),
     Fault(

@@ -9,8 +9,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.membership import Absent
-from hadoctor.facts.node.network import Route
+from hadoctor.facts.node.log import LinkDowns, Log
+from hadoctor.facts.node.membership import Absent, without_old_answers
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
@@ -100,11 +101,11 @@ def test_the_likeliest_cause_comes_first():
     silent = trail._replace(silent=True)
     up = Ping(0, PEER, 1500, answered=True, sent=20, received=20)
     assert reason(gone, silent._replace(refusal=REFUSED)).why.startswith(
-        "most likely corosync is not"
+        "the evidence suggests that corosync is not"
     )
-    assert reason(gone, silent).why.startswith("most likely n2 is off")
+    assert reason(gone, silent).why.startswith("the cause is not known; possibilities: n2 is off")
     assert reason(gone, silent).step.endswith("hadoctor diagnose --probe")
-    assert reason(gone, silent, up).why.startswith("most likely a firewall on n2")
+    assert reason(gone, silent, up).why.startswith("the evidence suggests that a firewall on n2")
     signs, *_, ruled_out = (n.text for n in reason(gone, silent, up).notes)
     assert signs.startswith("its host answers pings")
     assert ruled_out.startswith("power or cable")
@@ -162,11 +163,36 @@ def test_no_guess_without_evidence():
     assert not of_three(peer(2, mac=azure), peer(3, mac=azure), members=(1, 2)).guess
 
 
+def test_without_evidence_the_possibilities_come_with_the_command_that_decides():
+    found = of_three(peer(2, "STALE"), peer(3), members=(1, 3))
+    assert found.by_exclusion
+    assert found.why.startswith("the cause is not known; possibilities: ")
+    assert found.step.startswith("to find out, on n2: hadoctor diagnose")
+
+
+@pytest.mark.parametrize(
+    ("seconds", "counts"), [(10, False), (44, False), (60, True), (None, False)]
+)
+def test_an_arp_entry_counts_only_if_it_is_newer_than_the_loss(seconds, counts):
+    keys = {"nodelist.node.1.nodeid": "2", "nodelist.node.1.ring0_addr": PEER}
+    log = (
+        ABSENT
+        if seconds is None
+        else Log(now=4000, downs=(LinkDowns(2, 0, 1, "", "", 4000 - seconds),))
+    )
+    routes = without_old_answers(
+        Routes((ROUTE._replace(neighbour="REACHABLE"),)), RunningMap(keys), log
+    )
+    silent = Trail("n2", 2, ROUTE, 5405, left=5, silent=True)
+    found = reason(Absent("n2", "", "", routes.routes, False), silent)
+    assert found.guess.startswith("a firewall") == counts
+
+
 def test_clean_pings_do_not_rule_out_a_loss_of_udp():
     gone = Absent("n2", "", "", (ROUTE,), False, False)
     trail = Trail("n2", 2, ROUTE, 5405, arrived=5, passed=5, accepted=5, answered=True)
     found = reason(gone, trail, Ping(0, PEER, 1500, True, False, 20, 20))
-    assert found.why.startswith("most likely a filter or rate limit")
+    assert found.why.startswith("the evidence suggests that a filter or rate limit")
     assert "a stopped corosync" in excluded(found)
     assert "loss" not in excluded(found)
     assert "elsewhere" not in excluded(found)
@@ -175,7 +201,7 @@ def test_clean_pings_do_not_rule_out_a_loss_of_udp():
 def test_multicast_through_a_router():
     trail = Trail("n2", 2, ROUTE._replace(gateway="10.0.0.254"), 5405)
     found = reason(Absent("n2", "", "", (), False, False), trail, keys=MULTICAST)
-    assert found.why.startswith("most likely the router 10.0.0.254 does not forward")
+    assert found.why.startswith("the evidence suggests that the router 10.0.0.254 does not forward")
 
 
 def test_the_multicast_of_a_neighbour_says_nothing_about_the_router():
@@ -193,7 +219,10 @@ def test_packets_that_arrive_point_to_the_keys_only_if_knet_rejects_them():
     assert reason(gone, trail._replace(accepted=0)).guess.startswith("the nodes have different")
     found = reason(gone, trail._replace(multicast=True), keys=MULTICAST)
     assert not found.guess
-    assert "filter the multicast address" in found.why.partition("Otherwise")[0]
+    assert (
+        "filter the multicast address"
+        in found.why.partition("possibilities: ")[2].partition(";")[0]
+    )
 
 
 def test_a_router_that_sends_to_corosync_is_not_taken_for_the_node():

@@ -297,7 +297,8 @@ def test_fence_devices_that_the_fencer_does_not_know() -> None:
 
     assert unknown(()) == ["RUN058"]
     assert unknown(("f",)) == []
-    assert unknown((), '<rsc_location id="l" rsc="f" node="a" score="-INFINITY"/>') == []
+    # The fencer need not know a device that is banned here, but then no other node can fence b.
+    assert unknown((), '<rsc_location id="l" rsc="f" node="a" score="-INFINITY"/>') == ["RUN414"]
     covered = FenceDevices(("f",), (Coverage("a", ("f",)), Coverage("b", ()), Coverage("r", ())))
     assert codes(covered, resources(), configured(), RUNNING) == ["RUN059"]
     # A fencer cannot answer for its own node, nor if it does not know every device.

@@ -279,9 +279,10 @@ def explain_message(message: str, resource: str = "", node: str = "") -> Message
     for kind, values in (*islice(match_line(message, "cause"), 1), *of_daemons):
         # A kind with `then` counts only if a second message follows, which a single line cannot show.
         if kind.causes and not kind.then:
-            return explain_kind(
+            meaning = explain_kind(
                 kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
             )
+            return meaning and with_system_error(meaning, kind.event, message)
     return None
 
 
@@ -299,6 +300,33 @@ def explain_kind(
     do = _fill_template(kind.do, values, {}, quote=True)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
     return MessageExplanation(kind.name, says, do, caused, shown, kind.owned)
+
+
+def reports_loss_of_quorum(name: str) -> bool:
+    """Returns whether a kind of message, or the one that has to follow it, shows that quorum is lost."""
+    kind = message_kinds().get(name)
+    return kind is not None and (kind.shows == "NO_QUORUM" or reports_loss_of_quorum(kind.then))
+
+
+SYSTEM_ERRORS = {
+    "Read-only file system": "find out why it is read-only (dmesg; findmnt), and mount it writable",
+    "No space left on device": "free space or inodes: df -h; df -i",
+    "Disk quota exceeded": "free space, or raise the quota",
+    "Input/output error": "check the disk and its paths: dmesg",
+    "Too many open files": "raise the limit of open files, or find what keeps them open",
+    "Cannot allocate memory": "free memory, or raise the memory limit",
+}
+"""The errors of the kernel that have the same remedy whichever program logs them, with that remedy."""
+
+
+def with_system_error(meaning: MessageExplanation, name: str, line: str) -> MessageExplanation:
+    """Returns the explanation of a line of the kind `name`, corrected by the kernel's error in that line.
+
+    The advice of a kind is for its usual reason. It stays if the kind itself is about that error."""
+    error = next((text for text in SYSTEM_ERRORS if text in line), "")
+    if not error or error.lower() in f"{meaning.says} {message_kinds()[name].pattern}".lower():
+        return meaning
+    return meaning._replace(says=f"{meaning.says}: {error}", do=SYSTEM_ERRORS[error])
 
 
 def _parse_conditions(names: str) -> Condition:

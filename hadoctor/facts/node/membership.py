@@ -7,6 +7,7 @@ from typing import NamedTuple
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks, LinkState
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import (
     QuorumState,
@@ -64,6 +65,34 @@ def other_nodes(
     return missing or (Absent("another node", "", "", (), one_way=False),)
 
 
+REACHABLE_SECONDS = 45.0
+"""The kernel considers a neighbour reachable for at most this long after its last answer."""
+
+
+def without_old_answers(routes: Routes, running: RunningMap, log: Log | Unknown) -> Routes:
+    """Returns the routes with each reachable neighbour marked as stale, unless its answer is certain to
+    have come after the loss of its node. A host without power stays in the ARP cache for a while."""
+
+    def is_current(route: Route) -> bool:
+        if isinstance(log, Unknown):
+            return False
+        owner = running.owner(route.listed)
+        losses = (
+            *(down.last for down in log.downs if owner and down.nodeid == owner.nodeid),
+            *(symptom.last for symptom in log.symptoms if symptom.kind == "node-lost"),
+        )
+        return log.now - max((log.since, *filter(None, losses))) > REACHABLE_SECONDS
+
+    return Routes(
+        tuple(
+            route._replace(neighbour="STALE")
+            if route.neighbour == "REACHABLE" and not is_current(route)
+            else route
+            for route in routes.routes
+        )
+    )
+
+
 def _describe_absent(
     node: RunningNode, running: RunningMap, links: KnetLinks | None, routes: Routes | None
 ) -> Absent:
@@ -110,7 +139,6 @@ def _describe_links(name: str, states: list[LinkState]) -> str:
 def _describe_neighbours(hops: tuple[Route, ...]) -> list[str]:
     reachable = [hop for hop in hops if hop.neighbour == "REACHABLE"]
     unanswered = [hop for hop in hops if hop.unanswered]
-    # The kernel considers a neighbour reachable until 45 s after its last answer.
     lines = [
         f"{hop.peer}{_mac_suffix(hop)} answered on {hop.interface} within the last minute"
         for hop in reachable
@@ -166,7 +194,9 @@ class Membership(NamedTuple):
         missing = absent(
             running,
             None if isinstance(knet, Unknown) else knet,
-            None if isinstance(routes, Unknown) else routes,
+            None
+            if isinstance(routes, Unknown)
+            else without_old_answers(routes, running, facts.get(Log)),
         )
         return Membership(len(running.nodes), missing, "corosync-cmapctl")
 

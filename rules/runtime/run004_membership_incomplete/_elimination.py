@@ -24,6 +24,7 @@ from ._evidence import (
 )
 from ._suspects import (
     DIAGNOSE_ALL,
+    HINTED_WEIGHT,
     SUPPORTED_WEIGHT,
     MissingNodeCause,
     RankedCauses,
@@ -35,7 +36,9 @@ LINK_DOWN_SECONDS = 30.0
 NOTE_WIDTH = 108
 """The maximum width of a note, including its origin."""
 MAX_ALTERNATIVES = 2
-"""The number of causes that are named after the likeliest one."""
+"""The number of causes that are named after the first one."""
+DECIDING_STEP = f"to find out, on {{node}}: hadoctor diagnose; or from here: {DIAGNOSE_ALL}"
+"""The next step if no cause has any evidence."""
 PROBE_HINT = "to rule out more: hadoctor diagnose --probe"
 
 
@@ -49,9 +52,10 @@ class AbsenceReason(NamedTuple):
     alive: Alive | None = None
     """The data of the finding if all the missing nodes have given a sign of life, otherwise None."""
     guess: str = ""
-    """The likeliest cause, if there is evidence for it."""
+    """The cause that the evidence points to, if there is one."""
     repeated: frozenset[str] = frozenset()
     """The nodes whose details would repeat those of another node."""
+    by_exclusion: bool = False
 
 
 def still_forming_reason(running: RunningMap, log: Log | Unknown) -> AbsenceReason | None:
@@ -157,7 +161,7 @@ class MissingNodeFacts(NamedTuple):
         """Returns why these nodes are missing.
 
         The first node and those that fail like it are explained in full. The others get only their
-        likeliest cause."""
+        causes."""
         by_cause: dict[MissingNodeCause, list[tuple[Absent, PeerEvidence]]] = {}
         for peer, signs in self._combined_evidence(absent):
             by_cause.setdefault(rank_causes(signs).remaining[0], []).append((peer, signs))
@@ -167,25 +171,22 @@ class MissingNodeFacts(NamedTuple):
         notes = _evidence_notes(result, signs, names)
         if signs.host_unreachable:
             notes += check_hosts_file(first, self.hosts)[1]
-        for cause, nodes in others:
+        for _, nodes in others:
             other_names = [peer.name for peer, _ in nodes]
-            text = _describe_cause(cause, nodes[0][1], other_names)
-            notes.append(Note(evidence(listed(other_names)), f"most likely {text}"))
-        likeliest, *alternatives = (
-            _describe_cause(cause, signs, names)
-            for cause in result.remaining[: MAX_ALTERNATIVES + 1]
-        )
+            text = _describe_causes(nodes[0][1], other_names, alternatives=False)
+            notes.append(Note(evidence(listed(other_names)), text))
         alive = tuple(peer.name for peer in absent if self.evidence_for(peer).alive)
-        step = best.step.format(node=listed(names))
+        weight = best.weight(signs)
+        step = (best.step if weight >= HINTED_WEIGHT else DECIDING_STEP).format(node=listed(names))
         return AbsenceReason(
-            f"most likely {likeliest}"
-            + (f". Otherwise: {'; '.join(alternatives)}" if alternatives else ""),
+            _describe_causes(signs, names),
             f"{step}; {PROBE_HINT}" if self._probe_helps(result, signs) else step,
             tuple(notes),
             Alive(alive) if len(alive) == len(absent) else None,
-            likeliest if best.weight(signs) >= SUPPORTED_WEIGHT else "",
+            _describe_cause(best, signs, names) if weight >= SUPPORTED_WEIGHT else "",
             frozenset(peer.name for peer in absent)
             - {nodes[0][0].name for nodes in by_cause.values()},
+            by_exclusion=True,
         )
 
     def _probe_helps(self, result: RankedCauses, signs: PeerEvidence) -> bool:
@@ -198,6 +199,18 @@ class MissingNodeFacts(NamedTuple):
 
 def _is_not_given(fact: object) -> bool:
     return isinstance(fact, Unknown) and fact.kind is Missing.NOT_GIVEN
+
+
+def _describe_causes(
+    signs: PeerEvidence, names: Sequence[str], *, alternatives: bool = True
+) -> str:
+    """Returns the causes that remain possible. One is singled out only if there is evidence for it."""
+    remaining = rank_causes(signs).remaining[: MAX_ALTERNATIVES + 1]
+    first, *others = (_describe_cause(cause, signs, names) for cause in remaining)
+    if remaining[0].weight(signs) < SUPPORTED_WEIGHT:
+        return f"the cause is not known; possibilities: {'; '.join((first, *others))}"
+    also = f"; also possible: {'; '.join(others)}" if others and alternatives else ""
+    return f"the evidence suggests that {first}{also}"
 
 
 def _describe_cause(cause: MissingNodeCause, signs: PeerEvidence, names: Sequence[str]) -> str:

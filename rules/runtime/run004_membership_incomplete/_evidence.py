@@ -44,7 +44,7 @@ class PeerEvidence(NamedTuple):
     host_answers: str = ""
     """A host answers for the peer's address now."""
     host_answered_recently: str = ""
-    """A host answered for the peer's address within the last minute."""
+    """A host answered for the peer's address after the peer was lost."""
     arp_unanswered: str = ""
     """No host answers ARP requests for the peer's address."""
     not_dropped_here: str = ""
@@ -217,7 +217,8 @@ def gather_evidence(
             "its corosync answers, but knet keeps the link down",
         ),
         ignores_probes=_text_if(
-            results and all(ping.macs == () for ping in results), "it answers neither pings nor ARP"
+            results and not reachable and all(ping.macs == () for ping in results),
+            "it answers neither pings nor ARP",
         ),
     )
 

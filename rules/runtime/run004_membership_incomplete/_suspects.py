@@ -9,6 +9,8 @@ from ._evidence import PeerEvidence
 DIAGNOSE_ALL = "hadoctor diagnose --all"
 SUPPORTED_WEIGHT = 50
 """The weight from which a cause counts as supported by evidence."""
+HINTED_WEIGHT = 40
+"""The weight from which weaker evidence makes it worth checking a cause first."""
 
 
 class MissingNodeCause(NamedTuple):

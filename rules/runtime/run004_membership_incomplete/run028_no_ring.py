@@ -39,7 +39,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.membership import other_nodes
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.membership import other_nodes, without_old_answers
 from hadoctor.facts.node.network import Routes
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
@@ -58,6 +59,7 @@ def no_ring(
     ring: Ring,
     knet: KnetLinks | Unknown,
     routes: Routes | Unknown,
+    log: Log | Unknown,
     paths: PacketPaths | Unknown,
     pings: Pings | Unknown,
     hosts: Hosts | Unknown,
@@ -82,7 +84,7 @@ def no_ring(
     nodes = other_nodes(
         running,
         None if isinstance(knet, Unknown) else knet,
-        None if isinstance(routes, Unknown) else routes,
+        None if isinstance(routes, Unknown) else without_old_answers(routes, running, log),
     )
     # A node that is off or down does not prevent a ring, but one that only half works does. So those come
     # first, as `reason` explains the first node in full.
@@ -96,6 +98,7 @@ def no_ring(
         notes=reason.notes,
         why=reason.why,
         guess=reason.guess,
+        by_exclusion=reason.by_exclusion,
         fix=guided(reason.step),
         about=links(*running.links),
     )

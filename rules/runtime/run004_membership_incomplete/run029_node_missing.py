@@ -102,16 +102,17 @@ def node_missing(
             + (" (not certain yet)" if forming_reason else ""),
             at=evidence(membership.origin),
             notes=(
-                *(Note(evidence(membership.origin, peer.line), peer.said) for peer in detailed),
                 *(
                     Note(evidence(origin), text)
                     for peer in detailed
                     for origin, text in peer.details
                 ),
                 *reason.notes,
+                *(Note(evidence(membership.origin, peer.line), peer.said) for peer in detailed),
             ),
             why=reason.why,
             guess=reason.guess,
+            by_exclusion=reason.by_exclusion,
             fix=guided(reason.step),
             data=reason.alive,
             about=(*(node(peer.name) for peer in absent), *links(*running.links)),
