@@ -295,11 +295,12 @@ class _IncidentLinker:
         if not frozenset() < self._hosts(names) <= went_down:
             return finding
         if isinstance(finding.data, Alive) and not orderly:
-            return finding._replace(guess="")
+            return finding._replace(guess="", by_exclusion=False)
         start = sh("systemctl start pacemaker")
         step = f"{advice}; then" if advice else "to bring it back,"
         return finding._replace(
             guess="",
+            by_exclusion=False,
             why=f"{listed(names)} {'have' if names[1:] else 'has'} not rejoined since",
             notes=tuple(self._notes(incident)),
             fix=guided(f"{step} boot {listed(names)} if needed, and run there: {start}"),

@@ -39,6 +39,7 @@ MEASURABLE_SYMPTOMS = (
 def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with a next step that suits the nodes that were, or could not be, examined."""
     cause = _without_packet_paths(cause)
+    cause = cause._replace(follows=tuple(map(_without_guess, cause.follows)))
     if snapshots.alone:
         return _with_probe_advice(cause, snapshots)
     root, condition = cause.finding, _observed_conditions(cause.finding)
@@ -78,6 +79,13 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         for consequence in cause.follows
     )
     return Cause(root, tuple(consequences))
+
+
+def _without_guess(consequence: Reported) -> Reported:
+    """Returns a consequence without its list of possible causes, as its cause is known."""
+    if not consequence.finding.by_exclusion:
+        return consequence
+    return consequence._replace(finding=consequence.finding._replace(why="", guess=""))
 
 
 def _without_packet_paths(cause: Cause) -> Cause:

@@ -342,6 +342,7 @@ def finding_object(reported: Reported) -> dict[str, Any]:
         "blocks": finding.blocks.value if finding.blocks else None,
         **({"upgrade": True} if reported.upgrade else {}),
         "follows_from": reported.follows_from or None,
+        **({"by_exclusion": True} if finding.by_exclusion else {}),
         **({"on": list(reported.on), "affects": list(reported.affects)} if reported.on else {}),
         **_location_fields(finding.at),
         "notes": [{**_location_fields(note.at), "message": note.text} for note in finding.notes],

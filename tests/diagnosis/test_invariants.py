@@ -10,7 +10,7 @@ from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.finding import Severity
 from hadoctor.target import DEFAULTS
 from hadoctor.thing import links, node, resources
-from tests.diagnosis.recorded import diagnosed, recorded
+from tests.diagnosis.recorded import causes, diagnosed, recorded
 from tests.diagnosis.test_cause import found, tree
 
 BASE = json.loads(parse_examples("```facts two-nodes\n{}\n```")[0].facts) | {
@@ -189,3 +189,14 @@ def test_a_finding_by_exclusion_yields_to_a_measured_one():
     other_link = found("RUN109", *links(1))._replace(severity=Severity.WARNING)
     assert tree(marked, measured)[0][0] == "RUN109"
     assert tree(marked, other_link)[0][0] == "CLU022"
+
+
+def test_an_address_that_was_not_reloaded_explains_the_broken_path():
+    nodes = json.loads(json.dumps(recorded("cut-off")))
+    assert causes(diagnosed(nodes))[0] == "CLU022 n3"
+    for name in ("n1", "n2"):
+        for link in (0, 1):
+            nodes[name]["facts"]["RunningMap"]["keys"][f"nodelist.node.2.ring{link}_addr"] += "0"
+    diagnosis = diagnosed(nodes)
+    assert causes(diagnosis) == ["RUN061 n1 n2"]
+    assert not any("possibilities" in one.finding.why for one in diagnosis.report.findings)

@@ -93,10 +93,14 @@ def settings_not_applied(
         )
         # Corosync drops the packets of a node that it does not know.
         added = () if is_isolated else _added_nodes(corosync, running)
+        moved = () if is_isolated else _moved_nodes(corosync, running)
         causes = Condition.CUT_OFF | Condition.PACKETS_REJECTED if is_isolated else Condition.NONE
         why = "the cluster will behave differently after the next restart"
         if is_isolated:
             why = "this node is alone, and cannot work with nodes that run with the settings in the file"
+        elif moved:
+            why = f"{listed(moved)} is missing, and the running corosync uses another address for it than the file"
+            causes = Condition.CUT_OFF
         elif added:
             why = f"the running corosync does not know {listed(added)}, which therefore cannot join"
             causes = Condition.NODE_ABSENT
@@ -115,7 +119,7 @@ def settings_not_applied(
                 Applicability.GUIDED,
             ),
             data=Drift(),
-            about=tuple(map(node, added)),
+            about=tuple(map(node, moved or added)),
             causes=causes,
         )
 
@@ -131,6 +135,20 @@ def _added_nodes(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
         if configured.nodeid and configured.nodeid not in ids
     )
     return tuple(added.name.text for added in new if added.name and added.name.text not in names)
+
+
+def _moved_nodes(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
+    """Returns the names of the missing nodes that have none of their running addresses in the file."""
+    written = {
+        configured.nodeid: {entry.text for entry in configured.addresses.values()}
+        for configured in corosync.nodes
+    }
+    return tuple(
+        known.name
+        for known in running.nodes
+        if running.joined and known.nodeid not in running.joined and written.get(known.nodeid)
+        if written[known.nodeid].isdisjoint(running.addresses(known).values())
+    )
 
 
 def _place_of(difference: Difference, running: RunningMap) -> Span:
