@@ -21,7 +21,7 @@ COMMANDS := corosync corosync-qdevice corosync-qnetd crm crm_verify crm_simulate
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent
 
-.PHONY: demo quick test test-python lint lab packages bench programs old-python stack bytecode clean
+.PHONY: demo quick test test-python lint lab packages bench programs old-python stack services bytecode clean
 
 demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
@@ -38,7 +38,7 @@ WORKERS ?= 4
 PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist loadfile --durations 20
 
 test:
-	@$(MAKE) --no-print-directory -j 3 lint stack bytecode
+	@$(MAKE) --no-print-directory -j 3 lint stack services bytecode
 	$(PYTEST)
 
 # pytest has its own bytecode for the tests. Without it, each worker would spend half of its start on compiling them.
@@ -61,7 +61,7 @@ lint: $(VENV)/.dev
 
 # The tests with every repetition: all faults and repairs, and more generated input. `make test` tries one of each
 # kind. TESTS=tests/lab runs fewer; STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
-lab: stack bytecode
+lab: stack services bytecode
 	LAB=all $(PYTEST) $(or $(TESTS),$(if $(STACK),tests/lab))
 
 # The .deb, the .rpm, hadoctor.pyz and the web pages: see docs/install.md.
@@ -122,6 +122,12 @@ stack: programs old-python
 	@if [ "$$(id -u)" = 0 ] && command -v mmdebstrap >/dev/null; then \
 		$(BIN)/python -m tests.stacks $(or $(STACK),debian13); \
 	else echo "$(or $(STACK),debian13) needs root and mmdebstrap; its tests will be skipped"; fi
+
+# Installs web servers and databases into the same cache. Only the lab's nodes see them: see tests/lab/service_layer.py.
+services: programs $(VENV)/.dev
+	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ -e /dev/loop-control ]; then \
+		$(BIN)/python -m tests.lab.service_layer; \
+	else echo "the services need root, apt and loop devices; their tests will be skipped"; fi
 
 clean:
 	rm -rf $(VENV) dist build .pytest_cache .mypy_cache .ruff_cache .hypothesis

@@ -6,6 +6,7 @@
   administrator's back.
 * `supervisor` is the process on which a cluster depends: the first in its own namespaces, in which
   every node (`machine`, `boot`, `contents`) has namespaces of its own.
+* `services` are real servers and databases for Pacemaker to run, from the packages in `service_layer`.
 * `preloaded` saves the start of hadoctor in a node.
 * `python -m tests.lab` controls the lab manually.
 

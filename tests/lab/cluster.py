@@ -18,7 +18,7 @@ from typing import Any
 
 from tests.stacks.stack import CACHE
 
-from . import places, soundness
+from . import places, services, soundness
 from .inside import DROP, ENVIRONMENT, LabError
 from .node import Node, ask
 from .plan import DESK, Plan
@@ -154,7 +154,7 @@ class Cluster:
 
     def sound(self) -> list[str]:
         """Its problems; empty if it is healthy, see `soundness`."""
-        return soundness.problems(self.plan, self.nodes)
+        return soundness.problems(self.plan, self.nodes) or services.problems(self)
 
     def wait_sound(self, limit: float = 60) -> None:
         """Wait until it is healthy; raise an error after `limit` seconds."""

@@ -1,6 +1,6 @@
 """The firewalls of a node, enabled as an administrator would do it.
 
-Each accepts the cluster, ssh and ping and drops the rest. On a light node, ufw, nftables and
+Each accepts the cluster, its services, ssh and ping and drops the rest. On a light node, ufw, nftables and
 iptables work without their services.
 """
 
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from . import services
 from .inside import LabError
 
 if TYPE_CHECKING:
@@ -74,7 +75,8 @@ def off(node: Node) -> None:
 
 
 def _ufw(node: Node) -> None:
-    for port in ("22/tcp", "2224/tcp", "3121/tcp", "5404:5405/udp"):
+    more = (f"{port}/tcp" for port in services.ports(node.plan))
+    for port in ("22/tcp", "2224/tcp", "3121/tcp", "5404:5405/udp", *more):
         node.run("ufw", "allow", port, check=True, timeout=LIMIT)
     node.run("ufw", "--force", "enable", check=True, timeout=LIMIT)
     if node.plan.full:
@@ -87,11 +89,13 @@ def _firewalld(node: Node) -> None:
     node.run("systemctl", "enable", "--now", "firewalld", check=True, timeout=LIMIT)
     allow = ("firewall-cmd", "--permanent", "--add-service=high-availability")
     node.run(*allow, check=True, timeout=LIMIT)
+    if more := [f"--add-port={port}/tcp" for port in services.ports(node.plan)]:
+        node.run("firewall-cmd", "--permanent", *more, check=True, timeout=LIMIT)
     node.run("firewall-cmd", "--reload", check=True, timeout=LIMIT)
 
 
 def _nftables(node: Node) -> None:
-    node.write("/etc/nftables.conf", NFTABLES, 0o755)
+    node.write("/etc/nftables.conf", _with_services(node, NFTABLES, ", "), 0o755)
     if node.plan.full:
         node.run("systemctl", "enable", "--now", "nftables", check=True, timeout=LIMIT)
     else:
@@ -100,4 +104,8 @@ def _nftables(node: Node) -> None:
 
 def _iptables(node: Node) -> None:
     for tool, icmp in (("iptables-restore", "icmp"), ("ip6tables-restore", "ipv6-icmp")):
-        node.run(tool, stdin=IPTABLES.format(icmp=icmp), check=True)
+        node.run(tool, stdin=_with_services(node, IPTABLES.format(icmp=icmp), ","), check=True)
+
+
+def _with_services(node: Node, rules: str, comma: str) -> str:
+    return rules.replace("3121", comma.join(map(str, (3121, *services.ports(node.plan)))))

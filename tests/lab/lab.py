@@ -5,9 +5,12 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Any
 
+import pytest
+
+from tests import required
 from tests.stacks.stack import HOST, Stack
 
-from . import available
+from . import available, service_layer
 from .cluster import Cluster
 from .inside import LabError
 from .plan import Plan
@@ -27,9 +30,16 @@ class Lab:
 
     def cluster(self, *, wait: bool = True, limit: float = 90, **options: Any) -> Cluster:
         """A new cluster, to be started with `with`. `wait`: wait until it is healthy."""
+        return Cluster(self._plan(options), wait=wait, limit=limit)
+
+    def _plan(self, options: dict[str, Any]) -> Plan:
         plan = Plan(stack=self.stack.name, **options)
         available.require(plan.full)
-        return Cluster(plan, wait=wait, limit=limit)
+        if plan.services and self.stack != HOST:
+            pytest.skip("services only run on the machine's own stack")
+        if plan.services:
+            required.require(service_layer.why_not())
+        return plan
 
     def shared(self, **options: Any) -> Cluster:
         """A running, healthy cluster, possibly an existing one.
@@ -37,8 +47,7 @@ class Lab:
         Tests that change something in it should revert that. If it does not become healthy again,
         it is restarted; harmless leftovers stay.
         """
-        plan = Plan(stack=self.stack.name, **options)
-        available.require(plan.full)
+        plan = self._plan(options)
         key = repr(plan)
         known = self._shared.pop(key, None)
         if known is not None:

@@ -17,6 +17,7 @@ from tests.disks import disks, sbd, show
 from tests.required import require
 
 from . import cluster_files, qnetd
+from .cib_xml import pairs
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .inside import LabError
@@ -227,7 +228,7 @@ def _cib(layout: Layout, plan: Plan) -> str:
     if layout.replica:
         monitors = ('interval="10s" role="Promoted"', 'interval="4s" role="Unpromoted"')
         database = _primitive("db", 'class="ocf" provider="lab" type="replicated"', {}, *monitors)
-        promotable = _pairs("meta_attributes", "db-clone", {"promotable": "true"})
+        promotable = pairs("meta_attributes", "db-clone", {"promotable": "true"})
         resources += f'<clone id="db-clone">{promotable}{database}</clone>'
         constraints += _WITH_PRIMARY
     if layout.attribute:
@@ -245,13 +246,5 @@ def _primitive(name: str, agent: str, values: dict[str, str], *monitors: str) ->
         f'<op id="{name}-monitor-{number}" name="monitor" timeout="20s" {monitor}/>'
         for number, monitor in enumerate(monitors)
     )
-    parameters = _pairs("instance_attributes", name, values) if values else ""
+    parameters = pairs("instance_attributes", name, values) if values else ""
     return f'<primitive id="{name}" {agent}>{parameters}<operations>{operations}</operations></primitive>'
-
-
-def _pairs(tag: str, owner: str, values: dict[str, str]) -> str:
-    pairs = "".join(
-        f'<nvpair id="{owner}-{name}" name="{name}" value="{value}"/>'
-        for name, value in values.items()
-    )
-    return f'<{tag} id="{owner}-{tag}">{pairs}</{tag}>'

@@ -24,7 +24,7 @@ def problems(plan: Plan, nodes: Sequence[Node]) -> list[str]:
         try:
             checks = [*_corosync(plan, node)]
             if not checks and plan.pacemaker:
-                status = _status(node)
+                status = status_of(node)
                 checks = [*_pacemaker(plan, status)]
                 coordinator = status.find("summary/current_dc")
                 if coordinator is not None:
@@ -42,7 +42,9 @@ def problems(plan: Plan, nodes: Sequence[Node]) -> list[str]:
 def promising(plan: Plan, node: Node) -> bool:
     """A cheap part of `problems`, for polling: if it is false, there are problems."""
     try:
-        return not any(_pacemaker(plan, _status(node)) if plan.pacemaker else _corosync(plan, node))
+        return not any(
+            _pacemaker(plan, status_of(node)) if plan.pacemaker else _corosync(plan, node)
+        )
     except LabError:
         return False
 
@@ -66,7 +68,8 @@ def _corosync(plan: Plan, node: Node) -> Iterator[str]:
             yield f"{good} connected links of {(plan.nodes - 1) * plan.links}"
 
 
-def _status(node: Node) -> ET.Element:
+def status_of(node: Node) -> ET.Element:
+    """What crm_mon shows there."""
     shown = node.run("crm_mon", "--one-shot", "--output-as=xml", timeout=LIMIT)
     if shown.code != 0:
         raise LabError(

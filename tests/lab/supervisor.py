@@ -23,10 +23,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from . import network, places
+from . import network, places, service_layer
 from .machine import Machine, remove_group
 from .ntp import TimeServers
 from .plan import DESK, Plan, four
+from .services import MARIADB
 
 # A client that sends nothing must not block the others.
 CLIENT_LIMIT = 2.0
@@ -74,11 +75,15 @@ class Supervisor:
         self._selector.register(listener, selectors.EVENT_READ, self._serve)
         if self._group is not None:
             self._group.mkdir()
-        for name in self._plan.names:
+        plan, work = self._plan, self._work
+        layers = [service_layer.mount(work)] if plan.services else []
+        shared = MARIADB.name in plan.services
+        devices = {MARIADB.device: service_layer.shared_disk(work)} if shared else {}
+        for name in plan.names:
             group = None if self._group is None else self._group / name
-            self._machines[name] = Machine(self._plan, name, self._work, control, group)
-        if self._plan.desk:
-            self._machines[DESK] = Machine(self._plan.at_desk, DESK, self._work, control, None)
+            self._machines[name] = Machine(plan, name, work, control, group, layers, devices)
+        if plan.desk:
+            self._machines[DESK] = Machine(plan.at_desk, DESK, work, control, None, layers, {})
         for machine in self._machines.values():
             machine.start()
             # `priority` needs its pid while the other nodes still boot.
