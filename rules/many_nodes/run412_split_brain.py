@@ -37,7 +37,7 @@ For the seconds until the nodes of a two-node cluster have fenced one side.
 from hadoctor.facts.invariants import describe_split, quorate_partitions
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
 @rule(
@@ -46,6 +46,7 @@ from hadoctor.rule import Findings, When, rule
     since="0.3",
     layer="quorum",
     when=When.NOW,
+    finds=Condition.SPLIT_BRAIN_POSSIBLE,
     advice="stop the cluster on all sides but one, then repair the connection",
 )
 def split_brain(peers: Peers) -> Findings:

@@ -200,3 +200,14 @@ def test_an_address_that_was_not_reloaded_explains_the_broken_path():
     diagnosis = diagnosed(nodes)
     assert causes(diagnosis) == ["RUN061 n1 n2"]
     assert not any("possibilities" in one.finding.why for one in diagnosis.report.findings)
+
+
+def test_a_split_brain_is_a_consequence_of_what_split_the_cluster():
+    nodes = json.loads(json.dumps(recorded("other-key")))
+    before = causes(diagnosed(nodes))
+    for facts in (one["facts"] for one in nodes.values()):
+        facts["QuorumState"]["quorate"] = True
+    diagnosis = diagnosed(nodes)
+    assert causes(diagnosis) == before
+    assert "RUN412" in [one.code for one in diagnosis.report.causes[0].follows]
+    assert diagnosis.report.health.of_node("n1:").status(Invariant.QUORUM) is Status.BROKEN

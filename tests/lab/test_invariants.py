@@ -55,7 +55,10 @@ def test_two_quorate_partitions(lab: Lab) -> None:
             assert "Flags: Quorate" in " ".join(node.run("corosync-quorumtool", "-s").out.split())
         assert not_holding(diagnosed(three, lambda r: "RUN411" in causes(r)))["quorum"] == "broken"
         diagnosed(one, lambda report: not_holding(report).get("quorum") == "not-seen")
-        report = diagnosed(one, lambda report: "RUN412" in causes(report), "--all")
+        report = diagnosed(
+            one, lambda report: not_holding(report).get("quorum") == "broken", "--all"
+        )
+        assert "RUN412" in [finding["code"] for finding in report["findings"]]
         assert causes(report)[0] == "CLU022"
 
 
