@@ -52,7 +52,7 @@ def check(
             paths,
             targets,
             unread,
-            SearchOptions(counted=config.counted, uncounted=True, named=paths),
+            SearchOptions(counted_kinds=config.counted, reads_uncounted_files=True, named=paths),
         )
     ]
     if text is not None:

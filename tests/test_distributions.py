@@ -167,7 +167,7 @@ def test_rules_of_the_proxmox_firewall_are_left_to_it() -> None:
         "-A INPUT -j PVEFW-INPUT\n-A PVEFW-INPUT -j DROP\nCOMMIT\n"
     )
     ((place, _), *_) = blocking_chains(iptables.read(shown, 4), KNET)
-    assert "pve-firewall" in place.keeper.why_impossible
+    assert "pve-firewall" in place.rule_manager.why_impossible
 
 
 def test_there_is_no_second_list() -> None:

@@ -30,3 +30,10 @@ def test_a_parameter_keeps_its_old_name():
     pacemaker = pacemaker_of(text)
     assert any(dependencies(pacemaker, least=10).edges.values())
     assert not any(dependencies(pacemaker, least=11).edges.values())
+
+
+def test_an_attribute_keeps_its_old_name():
+    install_old_names()
+    pacemaker = pacemaker_of("primitive a Dummy\nprimitive b Dummy\ngroup g a b\n")
+    assert [resource.id for resource in pacemaker.top] == ["g"]
+    assert pacemaker.translated is False

@@ -175,11 +175,11 @@ class Fixer:
             path,
             self.rules,
             self.targets,
-            subject.beside,
+            subject.companion_folder,
             kind,
             self.settings,
-            subject.uncounted,
-            subject.guesses,
+            subject.uncounted_notations,
+            subject.assumptions,
         )
         allowed = {Applicability.SAFE} | ({Applicability.UNSAFE} if self.options.unsafe else set())
         choose = self._confirm_fix if self.options.ask else None
@@ -219,9 +219,11 @@ class Fixer:
             return subject
         if not write(path, data, fixed.data, "template" if is_template(path) else kind):
             return subject
-        after = from_bytes(path, fixed.data, self.targets, subject.beside, kind)
-        after = with_assumptions(after, subject.guesses) if isinstance(after, Subject) else after
-        return mark_uncounted(after, subject.uncounted)
+        after = from_bytes(path, fixed.data, self.targets, subject.companion_folder, kind)
+        after = (
+            with_assumptions(after, subject.assumptions) if isinstance(after, Subject) else after
+        )
+        return mark_uncounted(after, subject.uncounted_notations)
 
     def _write(self, path: str, before: bytes, after: bytes, kind: str) -> bool:
         """Replaces the file if it still has the content `before`, and returns whether that has worked."""

@@ -406,7 +406,7 @@ def _load_config(options: Options) -> Config:
     config = Config()
     if not options.no_config:
         config = load(options.config) if options.config else discover(options.names)
-    for path, why in config.passed_over:
+    for path, why in config.unused_files:
         print_text(printable(f"hadoctor: {path} is not used: {why}"), sys.stderr)
     for key in config.unknown:
         note = f"{config.path}: unknown setting {key!r} is ignored; it may be for a newer hadoctor"
@@ -435,7 +435,7 @@ def _read_subjects(
     seen: set[str] = set()
     hook = options.pre_commit
     search = SearchOptions(
-        hook, config.counted, uncounted=not hook, named=() if hook else options.paths
+        hook, config.counted, reads_uncounted_files=not hook, named=() if hook else options.paths
     )
     for number, path in enumerate(options.paths):
         # A companion, such as the sbd or hosts file, is read together with its configuration.
@@ -629,8 +629,8 @@ def config_lines(
     """Yields all settings as lines of TOML. `overrides` has the values from the command line."""
     yield f"# {_describe_origin(config)}"
     for key, schema in json.loads(schema_text())["properties"].items():
-        value = config.written.get(key, schema.get("default"))
-        origin = "settings file" if key in config.written else "default"
+        value = config.raw_table.get(key, schema.get("default"))
+        origin = "settings file" if key in config.raw_table else "default"
         # --ignore adds to the list in the settings file, while the other options replace their setting.
         if overrides.get(key) and value and key == "ignore":
             value, origin = [*value, *overrides[key]], "settings file and command line"

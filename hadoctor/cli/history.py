@@ -131,7 +131,7 @@ def run_history(
         inputs,
     )
     # Without an incident, damaged logs count more than the leads, which may be mere pieces of lines.
-    if count or (history_report.history.leads and not logs.damaged):
+    if count or (history_report.history.leads and not logs.has_lost_text):
         sys.exit(Exit.FINDINGS)
     sys.exit(Exit.INPUT if logs.incomplete else Exit.CLEAN)
 
@@ -149,8 +149,8 @@ def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
             timeline = history_of_period(logs, period, time.time())
     except PeriodNotCoveredError as error:
         first, last = (
-            format_time(timestamp, error.whole)
-            for timestamp in (error.whole.first, error.whole.last)
+            format_time(timestamp, error.full_history)
+            for timestamp in (error.full_history.first, error.full_history.last)
         )
         why = f"found no log line in this period, but some from {first} to {last}"
         fail([why, *logs.gaps], Exit.INPUT)

@@ -163,7 +163,7 @@ class RepairLoop(Dialogue):
         """Plans for the cluster as it is now, and shows what is new."""
         planned = self.planned = self.planner.plan(access)
         self._introduce(brief=bool(planned.jobs))
-        new_jobs = [job for job in planned.jobs if not any(map(job.like, self.shown))]
+        new_jobs = [job for job in planned.jobs if not any(map(job.has_same_work, self.shown))]
         if self.scope is Scope.NODE:
             (node_plan,) = planned.by_node.values()
             repairs = tuple(job.work for job in new_jobs if isinstance(job.work, Repair))
@@ -196,7 +196,7 @@ class RepairLoop(Dialogue):
         if not self.consent.yes:
             # The user may have taken long to answer, so check that the job is still in the plan.
             self.planner.diagnose_again()
-            if not any(map(job.like, self._plan(access).jobs)):
+            if not any(map(job.has_same_work, self._plan(access).jobs)):
                 return "skipped because the cluster has changed since the plan"
         return ""
 
@@ -256,8 +256,7 @@ class RepairLoop(Dialogue):
         verb = "undo" if run.state is RunState.UNDOING else "finish"
         job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
         if not run.doubt:
-            # `rest` predicts the effect of the remaining steps.
-            job = job._replace(prediction=Gate(access, run.rollout.nodes).rest(run))
+            job = job._replace(prediction=Gate(access, run.rollout.nodes).predict_remainder(run))
         self._introduce(brief=True)
         self.shown.append(job)
         self.show(jobs.jobs_document([job], len(self.shown)))

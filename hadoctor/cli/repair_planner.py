@@ -142,7 +142,12 @@ class RepairPlanner:
                 gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 planned = repair_plan(
-                    (), (), plans, facts, gate, lambda rollout: gate_of_node().printed(rollout)
+                    (),
+                    (),
+                    plans,
+                    facts,
+                    gate,
+                    lambda rollout: gate_of_node().predict_printed(rollout),
                 )
                 repairs = planned.by_node[name].repairs
                 return planned._replace(

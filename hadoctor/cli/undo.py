@@ -107,7 +107,7 @@ class UndoItem(NamedTuple):
     """Remarks for the list, such as why the repair has failed."""
     in_effect: bool = True
     """Whether the repair is still applied, fully or in part."""
-    lasting: str = ""
+    lasting_effects: str = ""
     """The effects that remain, if no part of the repair can be undone."""
     unreadable: bool = False
     """Whether its entry in the journal cannot be read."""
@@ -134,7 +134,7 @@ def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoIte
         return UndoItem(
             record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
         )
-    entry, reversibility = record.entry, record.way
+    entry, reversibility = record.entry, record.reversibility
     # An open state means that the repair is half done. An open reversibility means that an undo is
     # possible.
     irreversible = not entry.state.open and not reversibility.open
@@ -147,7 +147,7 @@ def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoIte
         node,
         "; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
         entry.state in (EntryState.KEPT, EntryState.STUCK),
-        "" if reversibility.open else "; ".join(reversibility.lasting),
+        "" if reversibility.open else "; ".join(reversibility.lasting_effects),
         cures=entry.cures,
     )
 
@@ -172,9 +172,9 @@ def choose_item(
         if item.unreadable:
             # The user means this repair: undoing an older one instead would be a surprise.
             fail(f"nothing was undone: {printable(f'{item.name} {item.title}')}", Exit.UNDONE)
-        if not item.lasting:
+        if not item.lasting_effects:
             return item, number > 0
-        text = f"cannot be undone: {item.description} ({item.lasting})"
+        text = f"cannot be undone: {item.description} ({item.lasting_effects})"
         print_text(printable(text), sys.stderr)
     sys.exit(Exit.UNDONE)
 

@@ -228,7 +228,7 @@ def _as_bundle(
         for path, text in answer.files.items()
     }
     for notation, excerpt in configurations.items():
-        if notation in _CONFIG_PATHS and excerpt.whole:
+        if notation in _CONFIG_PATHS and excerpt.is_complete:
             files[_CONFIG_PATHS[notation]] = File(excerpt.data)
     outputs = {
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
@@ -267,7 +267,7 @@ def _build_snapshot(
             facts[Daemons] = facts[Daemons]._replace(unreachable=())
     texts = dict(base.texts)
     for name, excerpt in configurations.items():
-        if name in _CONFIG_PATHS and excerpt.whole:
+        if name in _CONFIG_PATHS and excerpt.is_complete:
             texts[name] = NodeText(excerpt.path, excerpt.data)
     cib = texts[CIB]
     if isinstance(cib, NodeText):
@@ -322,7 +322,7 @@ def _build_member(
         for_corosync_2 = as_corosync_2(corosync.subject(source, targets.corosync), targets)
         targets = (for_corosync_2 and for_corosync_2.targets) or targets
         # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
-        if not conf.whole:
+        if not conf.is_complete:
             excerpt = conf.read(source, targets)
             partial.append(
                 excerpt._replace(saved=prefix) if isinstance(excerpt, Subject) else excerpt
@@ -472,7 +472,7 @@ def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> lis
         ]
         is_read_whole = reader.notation or any(entry.answers.log or entry.has_cib for entry in own)
         if not is_read_whole and not part.text.lstrip().startswith("<"):
-            patterns = re.compile(reader.first), re.compile(reader.further)
+            patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
             inside = (line[:PREFIX_LENGTH] for line in part.text.split("\n"))
             stray += (
                 line

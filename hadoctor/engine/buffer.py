@@ -44,7 +44,7 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
         _with_installed(config.targets),
         config.settings(fixes=True),
         local=bool(path),
-        unused="" if config.path else "; ".join(why for _, why in config.passed_over),
+        unused="" if config.path else "; ".join(why for _, why in config.unused_files),
     )
 
 

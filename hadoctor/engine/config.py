@@ -68,11 +68,11 @@ class Config(NamedTuple):
     """The path of the baseline file; empty if there is none."""
     rules: tuple[str, ...] = ()
     """The folders with site rules."""
-    written: Mapping[str, Any] = {}
+    raw_table: Mapping[str, Any] = {}
     """The table that these values come from."""
     origin: str = NAMED_BY_OPTION
     """How the file was found: `NAMED_BY_OPTION`, `ABOVE_CWD` or `ABOVE_INPUT`."""
-    passed_over: tuple[tuple[str, str], ...] = ()
+    unused_files: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
     unknown: tuple[str, ...] = ()
     """Settings in the file that this release ignores."""
@@ -122,7 +122,7 @@ def discover(paths: Sequence[str]) -> Config:
         for path, why in candidates.items()
         if not (used and os.path.samefile(path, used))
     )
-    return (load(used) if used else Config())._replace(origin=origin, passed_over=passed_over)
+    return (load(used) if used else Config())._replace(origin=origin, unused_files=passed_over)
 
 
 def _find_above_input(folder: str) -> str | None:
@@ -212,7 +212,7 @@ def parse_config(path: str, data: Mapping[str, Any]) -> Config:
         unfixable=split_codes(_parse_codes(path, "unfixable", data.get("unfixable", []))),
         baseline=_parse_path(path, "baseline", data.get("baseline", "")),
         rules=_parse_folders(path, data.get("rules", [])),
-        written=data,
+        raw_table=data,
         counted=parse_count(f"{path}: count", data.get("count", [])),
     )
 

@@ -49,7 +49,9 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)
     if installed or not _is_rejected(subject.facts):
         return None
-    facts = corosync.subject(conf.source, COROSYNC_2, subject.beside).facts.merged(subject.facts)
+    facts = corosync.subject(conf.source, COROSYNC_2, subject.companion_folder).facts.merged(
+        subject.facts
+    )
     if _is_rejected(facts):
         return None
     targets = (subject.targets or targets)._replace(corosync=COROSYNC_2)
@@ -82,8 +84,9 @@ def _uses_corosync_3(conf: Corosync, keys: set[str]) -> bool:
     from hadoctor.model.schema import schema_for
 
     old = schema_for(COROSYNC_2)
-    # `elsewhere` returns the sections in which a release knows an option of this name.
-    newer = (conf.schema.elsewhere(key) and not old.elsewhere(key) for key in keys)
+    newer = (
+        conf.schema.sections_with_option(key) and not old.sections_with_option(key) for key in keys
+    )
     return any(newer) or conf.text("totem.transport") == "knet"
 
 

@@ -53,14 +53,16 @@ def make_checker(
     kind: str = "",
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     uncounted: frozenset[str] = frozenset(),
-    guesses: tuple[Assumption, ...] = (),
+    assumptions: tuple[Assumption, ...] = (),
 ) -> Check:
     """Returns a function that checks a text as if it were at `path`.
 
     `beside` is the folder with the other files that belong to the text. `kind` is its language, which no
     fix changes. The report leaves out what must not be fixed: findings that `settings` ignores, findings in
-    the notations in `uncounted`, and findings that depend on a refuted assumption in `guesses`."""
-    refuted = tuple(assumption for assumption in guesses if assumption.refuted)
+    the notations in `uncounted`, and findings that depend on one of the `assumptions` that the file has
+    refuted. For example, a file found in a folder is assumed to be a complete configuration, until its
+    content shows that it is only a part of one."""
+    refuted = tuple(assumption for assumption in assumptions if assumption.refuted)
 
     def check(text: bytes) -> Report:
         subject = from_bytes(path, text, targets, beside, kind)

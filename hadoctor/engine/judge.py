@@ -98,7 +98,7 @@ class Judge:
 
     def _applicable(self, scope: str, facts: Facts) -> tuple[Rule, ...]:
         """Returns the rules that apply to these facts. They are the same for all inputs of one kind."""
-        kind = scope, facts.foreign
+        kind = scope, facts.inapplicable_kinds
         if kind not in self._by_input:
             self._by_input[kind] = tuple(
                 rule for rule in self.rules.of(scope) if applies(rule, facts)
@@ -141,12 +141,12 @@ class Judge:
 
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
         severity = finding.severity or rule.severity
-        finding = self.placed(finding._replace(reach=rule.reach), derived=self._derived)
-        return self.settings.adjusted(
+        finding = self.at_original_place(finding._replace(reach=rule.reach), derived=self._derived)
+        return self.settings.apply_to(
             Reported(rule.code, rule.name, severity, finding, group=rule.group)
         )
 
-    def placed(self, finding: Finding, *, derived: bool) -> Finding:
+    def at_original_place(self, finding: Finding, *, derived: bool) -> Finding:
         """Returns the finding at its place in the user's file, without secrets and without edits that could
         damage the file."""
         if derived:
@@ -162,7 +162,7 @@ class Judge:
             finding = finding._replace(mirror=redact_finding(finding.mirror))
         return redact_finding(finding)
 
-    def kept(self, findings: list[Reported], group: Group) -> list[Reported]:
+    def without_ignored(self, findings: list[Reported], group: Group) -> list[Reported]:
         """Returns the findings without those that the settings ignore, and those that `Subject.keeps`
         rejects, as for an excerpt."""
         for keeps in filter(None, (member.keeps for member in group.members)):

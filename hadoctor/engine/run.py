@@ -84,7 +84,9 @@ def run(
     by_file: dict[str, list[engine.Suppression]] = {}
     for comment in suppressions:
         by_file.setdefault(comment.at.source.name, []).append(comment)
-    assumptions = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
+    assumptions = {
+        subject.input.path: subject.assumptions for subject in subjects if subject.assumptions
+    }
     groups: list[Group] = []
     for group in group_subjects(subjects, settings.platform):
         if isinstance(group, Input):
@@ -150,7 +152,7 @@ def _judge_group(judge: Judge, group: Group) -> Results:
         results = templates.judge_template(judge, group, template)
     else:
         results = Results()  # A template is not compared with other files.
-    results.found = judge.kept(results.found, group)
+    results.found = judge.without_ignored(results.found, group)
     return results
 
 

@@ -71,7 +71,7 @@ class Settings(NamedTuple):
 
         return profile_severity(self.profile, reported)
 
-    def adjusted(self, reported: Reported) -> Reported:
+    def apply_to(self, reported: Reported) -> Reported:
         """Returns the finding with its configured severity. A fix that must not be applied remains as
         advice."""
         finding = reported.finding

@@ -370,7 +370,13 @@ def _add_old_names(module: ModuleType, renames: dict[str, _Rename]) -> None:
         new_module, _, new_name = rename.place.partition(":")
         class_name, _, name = old.rpartition(".")
         owner = getattr(module, class_name) if class_name else module
-        value = attrgetter(new_name)(import_module(new_module))
+        value: Any
+        member = new_name.rpartition(".")[2]
+        if class_name and not hasattr(owner, member):
+            # Only instances have the attribute, as `__init__` sets it.
+            value = property(attrgetter(member))
+        else:
+            value = attrgetter(new_name)(import_module(new_module))
         setattr(owner, name, _accepting(value, rename.keywords) if rename.keywords else value)
 
 

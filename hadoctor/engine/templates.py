@@ -30,7 +30,7 @@ def judge_template(judge: Judge, group: Group, template: Template) -> Results:
     if template.literal:
         literal = _judge_reading(in_place, template.literal).found
         template_results.found = [
-            agreement.blocking(reported, literal) for reported in template_results.found
+            agreement.placeholder_finding(reported, literal) for reported in template_results.found
         ]
     findings = (
         *template_results.found,
@@ -40,7 +40,7 @@ def judge_template(judge: Judge, group: Group, template: Template) -> Results:
     for results in (template_results, *readings):
         total.add(results)
     total.found = [
-        reported._replace(finding=judge.placed(reported.finding, derived=True))
+        reported._replace(finding=judge.at_original_place(reported.finding, derived=True))
         for reported in findings
     ]
     total.skipped = [skipped for skipped in template_results.skipped if skipped.at]
@@ -60,7 +60,7 @@ def _judge_groups(judge: Judge, input_groups: Iterable[Group | Input]) -> Result
     for group in input_groups:
         if isinstance(group, Group):
             group_results = corosync_2.with_upgrade(judge, group, judge.results(group))
-            group_results.found = judge.kept(group_results.found, group)
+            group_results.found = judge.without_ignored(group_results.found, group)
             total.add(group_results)
     return total
 
@@ -88,8 +88,8 @@ class Agreement:
 
     def __init__(self, template: Template) -> None:
         self._template = template
-        # See `Template.unknown`, `Template.near` and `Reading.included`.
-        self._unknown, self._near = _Ranges(template.unknown), _Ranges(template.near)
+        # See `Template.unknown`, `Template.dependent_ranges` and `Reading.included`.
+        self._unknown, self._near = _Ranges(template.unknown), _Ranges(template.dependent_ranges)
         self._included = [_Ranges(reading.included) for reading in template.readings]
 
     def findings(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
@@ -117,7 +117,7 @@ class Agreement:
                 blocks = None if self._template.rendered else finding.blocks
                 yield first._replace(finding=finding._replace(blocks=blocks))
 
-    def blocking(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
+    def placeholder_finding(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
         """Returns the finding about the placeholders, marked with what they block if the text is used as it
         is.
 

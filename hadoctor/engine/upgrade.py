@@ -157,7 +157,9 @@ def _read_again(subject: Subject, targets: Targets) -> Subject | None:
     if subject.source is None:
         return None
     data = subject.read or subject.source.file.data
-    new = from_bytes(subject.input.path, data, targets, subject.beside, subject.input.kind)
+    new = from_bytes(
+        subject.input.path, data, targets, subject.companion_folder, subject.input.kind
+    )
     if not isinstance(new, Subject):
         return None
     if isinstance(old := subject.facts.get(Pacemaker), Pacemaker) and old.partial:
@@ -210,8 +212,9 @@ def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> 
             # Proxmox VE has no Pacemaker, so no CIB is expected.
             if language not in languages and not (language == PACEMAKER and name.startswith("pve")):
                 yield f"{what}, which is not among the files"
-    if used and dropped_agents.unlisted:
-        yield f"whether {title} has all {dropped_agents.unlisted} in use: hadoctor has no complete list"
+    if used and dropped_agents.kind_without_list:
+        kind = dropped_agents.kind_without_list
+        yield f"whether {title} has all {kind} in use: hadoctor has no complete list"
     for agent in filter(None, used):
-        if caveat := dropped_agents.doubts.get(agent.name):
+        if caveat := dropped_agents.uncertain_agents.get(agent.name):
             yield f"{agent.name}: {caveat}"

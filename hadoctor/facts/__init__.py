@@ -53,10 +53,12 @@ class Facts:
     """An immutable set of facts, looked up by their type (their kind). A kind with a static method
     `derived` is computed from the others, once, when it is first requested."""
 
-    def __init__(self, known: dict[type, Any], foreign: frozenset[type] = frozenset()) -> None:
+    def __init__(
+        self, known: dict[type, Any], inapplicable_kinds: frozenset[type] = frozenset()
+    ) -> None:
         self._known = known
         """The facts that an input supplied, by kind. A value may be `Unknown`."""
-        self.foreign = foreign
+        self.inapplicable_kinds = inapplicable_kinds
         """The kinds of facts that do not apply to this type of input."""
         self._derived: dict[type, Any] = {}
 
@@ -75,15 +77,15 @@ class Facts:
     def applies_to(self, kind: type) -> bool:
         """Returns whether this type of input can have such a fact at all. If not, rules that need the fact
         do not apply and are not counted as skipped."""
-        return kind not in self.foreign
+        return kind not in self.inapplicable_kinds
 
     def with_(self, known: dict[type, Any]) -> Facts:
         """Returns a copy in which the facts in `known` are added or replaced."""
-        return Facts({**self._known, **known}, self.foreign)
+        return Facts({**self._known, **known}, self.inapplicable_kinds)
 
     def without(self, *kinds: type) -> Facts:
         """Returns a copy in which these kinds of facts do not apply to the input."""
-        return Facts(self._known, self.foreign | set(kinds))
+        return Facts(self._known, self.inapplicable_kinds | set(kinds))
 
     def merged(self, other: Facts) -> Facts:
         """Returns both sets of facts combined. A fact is known if either set knows it."""
@@ -92,7 +94,7 @@ class Facts:
         known.update(
             {kind: fact for kind, fact in other._known.items() if isinstance(known[kind], Unknown)}
         )
-        return Facts(known, self.foreign & other.foreign)
+        return Facts(known, self.inapplicable_kinds & other.inapplicable_kinds)
 
 
 @cache

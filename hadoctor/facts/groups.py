@@ -175,8 +175,8 @@ def _peer_groups(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
 
     grouped = group_peers(nodes)
     by_file = {node.saved: node for node in nodes}
-    yield from (Input(file, "facts", why) for file, why in grouped.twice)
-    for file, why in grouped.left:
+    yield from (Input(file, "facts", why) for file, why in grouped.duplicates)
+    for file, why in grouped.not_compared:
         yield Group(PEERS, file, (by_file[file],), Unknown(why))
     for peers in grouped.clusters:
         members = tuple(by_file[peer.file] for peer in (*peers.members, *peers.unconfigured))
@@ -344,10 +344,10 @@ def _may_be_same_cluster(cib: _PairCandidate, conf: _PairCandidate) -> bool:
 
     In one folder, or with text from a pipe, a single contradiction (cluster name or hosts) is a mistake for
     the rules to report. Elsewhere it indicates another cluster."""
-    # `beside` is None for text that does not come from a folder, as from a pipe.
-    if conf.folder == cib.folder or cib.subject.beside is None:
+    # `companion_folder` is None for text that does not come from a folder, as from a pipe.
+    if conf.folder == cib.folder or cib.subject.companion_folder is None:
         return not (cib.names_differ(conf) and cib.hosts_differ(conf))
-    if cib.subject.apart:
+    if cib.subject.may_lack_conf:
         # The CIB's own corosync.conf may be missing from the run, so another one must prove itself by name.
         return cib.same_name(conf) and not cib.hosts_differ(conf)
     return cib.same_name(conf) or not (cib.names_differ(conf) or cib.hosts_differ(conf))

@@ -52,7 +52,7 @@ class Interface(NamedTuple):
     addresses: tuple[HostAddress, ...]
     mtu: int = 0
     """The MTU in bytes; 0 if unknown."""
-    others: tuple[str, ...] = ()
+    altnames: tuple[str, ...] = ()
     """The alternative names of the interface (altnames)."""
     mac: str = ""
     """The MAC address of an Ethernet interface."""
@@ -153,7 +153,7 @@ class Interfaces:
         # another host.
         return isinstance(local, NodelistNode) and (self.own(literal) is None) == (node is local)
 
-    def bound(self, corosync: Corosync) -> dict[int, Entry] | None:
+    def bindnetaddr_entries(self, corosync: Corosync) -> dict[int, Entry] | None:
         """Returns the bindnetaddr entries that corosync uses on this host, by link; None if unknown.
 
         Only corosync 2 uses them, if no ring0_addr is an address of the host. Since 3.0, a node that is not
@@ -170,7 +170,7 @@ class Interfaces:
             return binds
         for node in corosync.nodes:
             entry = node.addresses.get(0)
-            usable = corosync.usable(entry.text) if entry else False
+            usable = corosync.can_use_address(entry.text) if entry else False
             if usable is None:
                 return None
             if entry and usable and self._by_value.get(_entry_address(entry)):

@@ -370,7 +370,7 @@ def _why_fencing_fails(
         return "sbd is not running there"
     if predictor.watchdog:
         return ""
-    if only_sbd and disks and disks.disks and not disks.enough:
+    if only_sbd and disks and disks.disks and not disks.has_usable_majority:
         return "too few SBD disks are usable"
     failed = {item.id for item in by_resource(cluster) if item.failures and not _works(item)}
     if devices and all(device.id in failed for device in devices):

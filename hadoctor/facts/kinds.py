@@ -14,7 +14,7 @@ from hadoctor.facts import Facts
 from hadoctor.finding import Blocks, Finding, Unchecked
 from hadoctor.model.clusters import Cluster, group_by_cluster
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.refusal import ConfigRefusal, Topic
+from hadoctor.model.refusal import ConfigRefusal, RefusalTopic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.tree import Document
@@ -60,7 +60,7 @@ class AuthkeyFile(NamedTuple):
     """An empty source with the file's name."""
     size: int
     """The size of the file in bytes."""
-    sealed: bool = False
+    is_encrypted: bool = False
     """Whether it starts like an encrypted file (age, sops, ansible-vault, git-crypt, PGP)."""
     in_git: bool | None = False
     """Whether it is in a Git working tree and not ignored there; None if uncertain."""
@@ -136,7 +136,7 @@ class PacemakerFile(NamedTuple):
     """Whether the session is input for `crm configure < FILE`."""
     elsewhere: tuple[Span, ...] = ()
     """Names that a fragment uses but does not define: they may exist in the cluster."""
-    altered: Finding | None = None
+    copy_or_template_finding: Finding | None = None
     """Why the file cannot be loaded as it is: it is a template, or `source` had to be restored from it."""
     not_understood: tuple[Unchecked, ...] = ()
     """Commands or lines that a tolerant reader has skipped."""
@@ -153,7 +153,7 @@ class PacemakerFile(NamedTuple):
     damage: tuple[Finding, ...] = ()
     """Why a shell does not run the commands of this script as they were read."""
 
-    def findings(self, topic: Topic) -> Iterator[Finding]:
+    def findings(self, topic: RefusalTopic) -> Iterator[Finding]:
         """Yields the rejections about a topic as findings."""
         for refusal in self.refusals:
             if refusal.topic is topic:
@@ -162,10 +162,10 @@ class PacemakerFile(NamedTuple):
                     refusal.at,
                     refusal.notes,
                     blocks=Blocks.LOAD if refusal.refused else None,
-                    data=ForOlderRelease("pacemaker") if refusal.dated else None,
+                    data=ForOlderRelease("pacemaker") if refusal.is_valid_in_pacemaker_1 else None,
                 )
 
-    def refused(self) -> Callable[[Span], bool]:
+    def rejection_test(self) -> Callable[[Span], bool]:
         """Returns a function that tells whether something at a place is already rejected, so that
         rules need not report it again."""
         starts: list[int] = []

@@ -69,7 +69,7 @@ class Peer:
         return frozenset(label.lower() for label in labels if label)
 
     @cached_property
-    def here(self) -> LocalNodeFinder | None:
+    def local_node_finder(self) -> LocalNodeFinder | None:
         """Returns the object that finds this host in a nodelist as corosync does; None if the host name is
         unknown."""
         interfaces, identity, names = self.get(Interfaces), self.get(Identity), self.get(Names)
@@ -84,7 +84,11 @@ class Peer:
     @cached_property
     def corosync_node(self) -> NodelistNode | None:
         """Returns the nodelist entry that corosync uses on this node."""
-        node = self.here.node(self.corosync) if self.here is not None else None
+        node = (
+            self.local_node_finder.node(self.corosync)
+            if self.local_node_finder is not None
+            else None
+        )
         return node if isinstance(node, NodelistNode) else None
 
     @cached_property
@@ -99,11 +103,11 @@ class Peer:
     def interfaces(self) -> Iterator[tuple[int, Interface]]:
         """Yields each link with this node's interface for it, if the addresses identify one."""
         known = self.get(Interfaces)
-        if self.node is None or self.here is None or isinstance(known, Unknown):
+        if self.node is None or self.local_node_finder is None or isinstance(known, Unknown):
             return
         by_name = {interface.name: interface for interface in known.interfaces}
         for link, entry in self.node.addresses.items():
-            local = known.own(self.here.address(entry, self.corosync.families))
+            local = known.own(self.local_node_finder.address(entry, self.corosync.families))
             if local is not None and local.interface in by_name:
                 yield link, by_name[local.interface]
 
@@ -156,9 +160,11 @@ class Peers:
     def owners(self, link: int) -> dict[str, Peer]:
         """Returns the nodes by their address on a link."""
         return {
-            str(peer.here.address(peer.node.addresses[link], peer.corosync.families)): peer
+            str(
+                peer.local_node_finder.address(peer.node.addresses[link], peer.corosync.families)
+            ): peer
             for peer in self.members
-            if peer.here and peer.node and link in peer.node.addresses
+            if peer.local_node_finder and peer.node and link in peer.node.addresses
         }
 
     def each(self, kind: type[T]) -> list[tuple[Peer, T]]:
@@ -170,7 +176,7 @@ class Peers:
                 known.append((peer, fact))
         return known
 
-    def silent(self, kind: type) -> Iterator[Unchecked]:
+    def unchecked_without(self, kind: type) -> Iterator[Unchecked]:
         """Yields a note for each node for which a fact is unknown, with the reason."""
         for peer in self.members:
             fact = peer.get(kind)
@@ -189,9 +195,9 @@ class GroupedPeers(NamedTuple):
     """The saved nodes of a run, grouped by cluster."""
 
     clusters: tuple[Peers, ...]
-    left: tuple[tuple[str, str], ...] = ()
+    not_compared: tuple[tuple[str, str], ...] = ()
     """Files that are not compared, each with the reason."""
-    twice: tuple[tuple[str, str], ...] = ()
+    duplicates: tuple[tuple[str, str], ...] = ()
     """Files that repeat a node of the run, each with an error text."""
 
 

@@ -125,7 +125,7 @@ class DownExplainer:
             ("maintenance", (True,)),
         ):
             # A value that depends on a rule is not certain.
-            setting = None if resource.meta_depends(name) else resource.meta(name)
+            setting = None if resource.meta_depends_on_rule(name) else resource.meta(name)
             value = (setting.value or "") if setting else ""
             if value.lower() in disabling_values or values.boolean(value) in disabling_values:
                 yield f"'{resource.id}' has {name}={value}"
@@ -135,7 +135,7 @@ class DownExplainer:
 
     def _no_usable_node(self, resource: Resource) -> Iterator[str]:
         """Yields a reason if every online node is in standby, in maintenance or banned."""
-        known = self._pacemaker.once(_location_bans)
+        known = self._pacemaker.cached(_location_bans)
         bans = {
             node: location
             for ancestor in resource.lineage
@@ -152,7 +152,9 @@ class DownExplainer:
         yield "; ".join(causes) or "no node is left"
 
     def _property(self, name: str) -> str:
-        setting = None if self._pacemaker.depends(name) else self._pacemaker.property(name)
+        setting = (
+            None if self._pacemaker.rule_dependent_setting(name) else self._pacemaker.property(name)
+        )
         return (setting.value or "") if setting else ""
 
 
@@ -181,12 +183,12 @@ def _location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
 class Wait(NamedTuple):
     """A dependency on another resource that is not met."""
 
-    need: MandatoryDependency
+    dependency: MandatoryDependency
     state: str
     """The state of the other resource: `down` or `not promoted`."""
 
     def __str__(self) -> str:
-        relation, by, other, *_ = self.need
+        relation, by, other, *_ = self.dependency
         if relation == "group":
             return f"'{other}', an earlier member of group '{by}', is {self.state}"
         verb = "starts it after" if relation == "after" else "requires it to run with"
@@ -241,7 +243,7 @@ class WaitFinder:
         """Yields the dependencies of a resource and of its parents, each with a resource that it needs."""
         resource, known = (
             self._pacemaker.resources.get(id_),
-            self._pacemaker.once(mandatory_dependencies),
+            self._pacemaker.cached(mandatory_dependencies),
         )
         lineage = resource.lineage if resource else ()
         for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
@@ -273,13 +275,13 @@ class WantedState:
     def purposes(self) -> dict[str, str]:
         """Returns the sets of `related_resources` that have tickets, rules or patterns, each with the reason
         why a stop may be intended, if there is one."""
-        sets = self._pacemaker.once(related_resources)
+        sets = self._pacemaker.cached(related_resources)
         return {sets[name]: purpose for name, purpose in _conditional_resources(self._pacemaker)}
 
     def purpose(self, question: Question) -> str:
         """Returns why a resource may be down on purpose: it runs only at some hours, or at one of several
         sites. Empty if there is no such reason, or if the scheduler names only others."""
-        related_set = self._pacemaker.once(related_resources).get(question.resource, "")
+        related_set = self._pacemaker.cached(related_resources).get(question.resource, "")
         purpose, reasons = self.purposes.get(related_set, ""), self._reasons.of(question).reasons
         if purpose and reasons:
             intended = {item.id for item in self._pacemaker.constraints if _intended_reason(item)}
@@ -289,7 +291,7 @@ class WantedState:
     def may_be_down(self, question: Question) -> bool:
         """Returns whether a ticket or a rule may keep a resource down on purpose."""
         resource = self._pacemaker.resources.get(question.resource)
-        by_rule = resource is not None and any(map(resource.meta_depends, STATE_ATTRIBUTES))
+        by_rule = resource is not None and any(map(resource.meta_depends_on_rule, STATE_ATTRIBUTES))
         return by_rule or bool(self.purpose(question))
 
     def primaries(self, name: str) -> tuple[int, int | None]:
@@ -329,7 +331,7 @@ class WantedState:
         idle = [name for name in idle if name.lower() not in avoided]
         # An instance needs the resources that it depends on, and those are judged by themselves.
         for ancestor in resource.lineage:
-            for need in pacemaker.once(mandatory_dependencies).get(ancestor.id, ()):
+            for need in pacemaker.cached(mandatory_dependencies).get(ancestor.id, ()):
                 if not need.to_promote:
                     nodes = self._nodes_of(need)
                     idle = [name for name in idle if (name in nodes) != (need.relation == "apart")]
@@ -374,7 +376,7 @@ class WantedState:
 
 def _number(clone: Resource, default: int, *names: str) -> int | None:
     """Returns the first of these meta attributes that is set; None if a rule decides or it is no number."""
-    if any(map(clone.meta_depends, names)):
+    if any(map(clone.meta_depends_on_rule, names)):
         return None
     setting = next(filter(None, map(clone.meta, names)), None)
     return default if setting is None else values.integer(setting_text(setting))
@@ -388,7 +390,7 @@ def related_resources(pacemaker: Pacemaker) -> dict[str, str]:
         [resource for member in constraint.members() for resource in pacemaker.named(member.name)]
         for constraint in pacemaker.constraints
     )
-    for resources in (*([*top.walk()] for top in pacemaker.top), *constrained):
+    for resources in (*([*top.walk()] for top in pacemaker.top_level_resources), *constrained):
         largest = max((sets[resource.id] for resource in resources), key=len, default=[])
         for resource in resources:
             if (part := sets[resource.id]) is not largest:

@@ -78,7 +78,7 @@ class Subject(NamedTuple):
 
     input: Input
     facts: Facts
-    beside: str | None = None
+    companion_folder: str | None = None
     """The folder with the other files that belong to it."""
     language: str = COROSYNC
     """The scope of the rules that check it alone: COROSYNC, PACEMAKER or NODE."""
@@ -94,7 +94,7 @@ class Subject(NamedTuple):
     """The file with the node's saved facts, if it comes from one."""
     allows: Callable[[Edit], bool] | None = None
     """Returns whether an edit is safe for the file, if the file is more than a plain configuration."""
-    apart: bool = False
+    may_lack_conf: bool = False
     """Whether the corosync.conf of its cluster may have been left out of the run."""
     parts: tuple[Subject, ...] = ()
     """The other configurations in the same file."""
@@ -104,11 +104,11 @@ class Subject(NamedTuple):
     example: str = ""
     """Identifies the example that it belongs to in a document or a folder of templates. It is never paired
     with inputs from outside that example."""
-    uncounted: frozenset[str] = frozenset()
+    uncounted_notations: frozenset[str] = frozenset()
     """The notations in this file whose findings are reported, but do not count for the result."""
     excerpt: bool = False
     """Whether it has only some settings of a configuration."""
-    guesses: tuple[Assumption, ...] = ()
+    assumptions: tuple[Assumption, ...] = ()
     """The assumptions about the file; empty for a file that the user has named."""
 
     @property
@@ -131,12 +131,12 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
 
 def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
     """Returns the subject, marked so that findings in these notations do not count."""
-    return subject._replace(uncounted=kinds) if isinstance(subject, Subject) else subject
+    return subject._replace(uncounted_notations=kinds) if isinstance(subject, Subject) else subject
 
 
-def with_assumptions(subject: Subject, guesses: tuple[Assumption, ...]) -> Subject:
-    parts = tuple(part._replace(guesses=guesses) for part in subject.parts)
-    return subject._replace(guesses=guesses, parts=parts)
+def with_assumptions(subject: Subject, assumptions: tuple[Assumption, ...]) -> Subject:
+    parts = tuple(part._replace(assumptions=assumptions) for part in subject.parts)
+    return subject._replace(assumptions=assumptions, parts=parts)
 
 
 def split_uncounted(
@@ -144,13 +144,13 @@ def split_uncounted(
 ) -> Iterator[Subject | Input]:
     """Yields the configurations whose findings count, and appends the others to `aside`."""
     for subject in subjects:
-        if isinstance(subject, Input) or not subject.uncounted:
+        if isinstance(subject, Input) or not subject.uncounted_notations:
             yield subject
             continue
         parts = (subject, *subject.parts)
         remarks = tuple(remark for part in parts for remark in part.remarks)
-        counted = [part for part in parts if part.input.kind not in subject.uncounted]
-        uncounted = [part for part in parts if part.input.kind in subject.uncounted]
+        counted = [part for part in parts if part.input.kind not in subject.uncounted_notations]
+        uncounted = [part for part in parts if part.input.kind in subject.uncounted_notations]
         if any(part.language == COROSYNC for part in counted):
             # The file's corosync.conf stays with the counted parts. The uncounted ones get an `example` of
             # their own, so that they are not paired with the corosync.conf of another file.
@@ -210,8 +210,8 @@ class Reading(NamedTuple):
 class Template(NamedTuple):
     """A text with placeholders, and its sample renderings."""
 
-    answer: Finding | Unchecked | None
-    """What to report about the placeholders; None if `AlteredConf` or `PacemakerFile.altered` already
+    placeholder_finding: Finding | Unchecked | None
+    """What to report about the placeholders; None if `AlteredConf` or `PacemakerFile` already
     reports it."""
     readings: tuple[Reading, ...]
     literal: Subject | None
@@ -221,7 +221,7 @@ class Template(NamedTuple):
     """The offset of each piece of text, with the conditions that it depends on."""
     unknown: Ranges
     """The words and values with placeholders, and the names that those may define."""
-    near: Ranges
+    dependent_ranges: Ranges
     """The options and statements whose meaning depends on the placeholders."""
     incomplete: bool
     """Whether it may have more statements or references than the readings show."""

@@ -193,7 +193,9 @@ def corosync_configuration(source: Source, targets: Targets) -> Convertible:
     def convert_to(to: str) -> Converted:
         document = parse(source, targets.corosync)
         refusals = (
-            (problem.at, problem.kind.value) for problem in document.problems if problem.refused
+            (problem.at, problem.kind.value)
+            for problem in document.problems
+            if problem.rejects_file
         )
         return Converted(COROSYNC_FORMS[to](document, targets.corosync), tuple(refusals))
 
@@ -293,7 +295,7 @@ def _pacemaker_tree_lines(configuration: Element) -> Iterator[str]:
         depth, element = todo.pop()
         line, column = origin(element.span).first
         attributes = "".join(
-            f" {name}={value.text!r}" + ("" if value.written else " (made)")
+            f" {name}={value.text!r}" + ("" if value.is_in_text else " (made)")
             for name, value in element.attributes.items()
         )
         yield f"{line}:{column}".ljust(8) + f"{'  ' * depth}{element.tag}{attributes}"

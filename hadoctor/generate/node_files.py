@@ -291,8 +291,8 @@ def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
             f" comment '{RULE_TAG}'"
         )
         for accept in _accept_rules(flow, "ufw"):
-            # `do` is the whole command; the script's function `rule` adds the word `ufw` itself.
-            yield f'rule "{shown}" {shlex.join(accept.do[1:])}'
+            # The script's function `rule` adds the word `ufw` itself.
+            yield f'rule "{shown}" {shlex.join(accept.add_command[1:])}'
     yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
     yield '[ -z "$check" ] || exit 1'
     yield "ufw --force enable"

@@ -173,7 +173,7 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     addresses: list[Data] = []
     fencing: Data = {}
     fence_ids = {fence_device.id for fence_device in pacemaker.fence_devices}
-    for resource in pacemaker.top:
+    for resource in pacemaker.top_level_resources:
         if resource.kind == "primitive" and resource.is_fencing:
             _add_fence_device(resource, fencing, lost)
         elif floating_ips := _floating_ips(resource, lost):

@@ -129,7 +129,7 @@ def _grouping_keys(file: Corosync, examined_together: bool) -> Iterator[Hashable
             yield name
         # Without a name and nodes, only the multicast group identifies the cluster.
         for group in multicast_groups(file) if not name else ():
-            yield name, group.what, group.ports
+            yield name, group.address, group.ports
         return
     has_example_names = name in EXAMPLE_CLUSTER_NAMES or all(
         re.fullmatch(_EXAMPLE_NODE_NAME, _node_name(node)) for node in file.nodes
@@ -163,9 +163,9 @@ def _label_and_addresses(node: NodelistNode) -> tuple[str, tuple[str, ...]]:
 
 
 class Claim(NamedTuple):
-    """An address (`what`) and ports that only one cluster in a network can use."""
+    """An address (`address`) and ports that only one cluster in a network can use."""
 
-    what: address.Literal
+    address: address.Literal
     ports: tuple[int, ...]
     at: Span
     derived: bool = False
@@ -178,12 +178,12 @@ class Claim(NamedTuple):
 
 
 class Clash(NamedTuple):
-    """Two clusters that claim the same address: `cluster` with the claim `mine`, and the earlier cluster
-    `owner` with the claim `other`."""
+    """Two clusters that claim the same address: `cluster` with the claim `claim`, and the earlier cluster
+    `owner` with the claim `owner_claim`."""
 
-    mine: Claim
+    claim: Claim
     cluster: Cluster
-    other: Claim
+    owner_claim: Claim
     owner: Cluster
 
 
@@ -259,7 +259,7 @@ def find_clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> I
     too."""
     first_claims: dict[Hashable, tuple[Cluster, Claim]] = {}
     for cluster, claim in claims:
-        keys = [(claim.what, port) for port in claim.ports] if by_port else [claim.what]
+        keys = [(claim.address, port) for port in claim.ports] if by_port else [claim.address]
         owners = [first_claims.setdefault(key, (cluster, claim)) for key in keys]
         conflict = next(
             ((owner, earlier_claim) for owner, earlier_claim in owners if owner is not cluster),
@@ -340,20 +340,20 @@ class EffectiveValue(NamedTuple):
 
 
 class SettingDifference(NamedTuple):
-    """A key whose value in one file (`mine`) differs from the most frequent value in the cluster
-    (`other`)."""
+    """A key whose value in one file (`value`) differs from the most frequent value in the cluster
+    (`majority_value`)."""
 
     option: str
     """The path of the option in the map; empty if the node itself is missing in one of the files."""
     node: str
     """The label of the node that the key belongs to; empty for a key outside the nodelist."""
-    mine: EffectiveValue
-    other: EffectiveValue
+    value: EffectiveValue
+    majority_value: EffectiveValue
     """The most frequent value; the first one if several are equally frequent."""
     at: Span
-    """The place of `mine`."""
+    """The place of `value`."""
     other_at: Span
-    """The place of `other`."""
+    """The place of `majority_value`."""
 
 
 def differences(cluster: Cluster) -> Iterator[SettingDifference]:

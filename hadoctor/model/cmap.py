@@ -57,13 +57,13 @@ class FaultKind(Enum):
 
 
 class CmapFault(NamedTuple):
-    """A part of the file that corosync cannot store. `refused` is True if corosync rejects the whole file
-    because of it."""
+    """A part of the file that corosync cannot store. `rejects_file` is True if corosync rejects the whole
+    file because of it."""
 
     kind: FaultKind
     at: Span
     path: str
-    refused: bool = True
+    rejects_file: bool = True
     option: Option | None = None
     pair: Pair | None = None
     section: Section | None = None
@@ -98,10 +98,10 @@ class Cmap(NamedTuple):
 
     entries: dict[str, Entry]
     """The final map: each path with its last value."""
-    stored: tuple[Entry, ...]
+    stored_entries: tuple[Entry, ...]
     """All stored entries in order, including those that a later key replaced."""
     faults: tuple[CmapFault, ...]
-    spoiled: frozenset[str]
+    unstored_paths: frozenset[str]
     """Schema paths of keys that are in the file but could not be stored."""
 
     def text(self, path: str) -> str | None:
@@ -121,7 +121,7 @@ def load(document: Document, target: Target) -> Cmap:
         {entry.path: entry for entry in loader.stored},
         tuple(loader.stored),
         tuple(loader.faults),
-        frozenset(loader.spoiled),
+        frozenset(loader.unstored_paths),
     )
 
 
@@ -151,7 +151,7 @@ class _Loader:
         self.interface_keys = _INTERFACE_KEYS_V2 if self.lenient else _INTERFACE_KEYS_V3
         self.stored: list[Entry] = []
         self.faults: list[CmapFault] = []
-        self.spoiled: set[str] = set()
+        self.unstored_paths: set[str] = set()
         """The schema paths of the keys that could not be stored."""
         self.node_number = 0
         """The position of the current node section in the nodelist, from 0."""
@@ -296,7 +296,7 @@ class _Loader:
         """Records that a pair cannot be stored."""
         at = pair.key_span if kind in _KEY_FAULTS else pair.value_span
         self.faults.append(CmapFault(kind, at, path, True, option, pair, frame.node))
-        self.spoiled.add(f"{frame.path}.{pair.key}")
+        self.unstored_paths.add(f"{frame.path}.{pair.key}")
 
     def store(self, entry: Entry, path: str) -> None:
         """Stores an entry under `path`, or records a fault if corosync cannot store a key of that name."""

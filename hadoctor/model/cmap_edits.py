@@ -15,7 +15,11 @@ from hadoctor.target import Target
 def remove_keys(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
     """Returns the edits that remove these keys from the file. If a key is repeated, all its lines are
     removed, because an earlier line would apply otherwise."""
-    pairs = {entry.pair.start: entry.pair for entry in corosync.cmap.stored if entry.path in paths}
+    pairs = {
+        entry.pair.start: entry.pair
+        for entry in corosync.cmap.stored_entries
+        if entry.path in paths
+    }
     return tuple(delete(pairs[start]) for start in sorted(pairs))
 
 

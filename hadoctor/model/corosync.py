@@ -61,7 +61,7 @@ class CorosyncFile:
     def absent(self, schema_path: str) -> bool:
         """Returns whether the key is certainly missing: the file does not even have it with an invalid
         value, or on a malformed line."""
-        if schema_path in self.cmap.entries or schema_path in self.cmap.spoiled:
+        if schema_path in self.cmap.entries or schema_path in self.cmap.unstored_paths:
             return False
         return schema_path.rpartition(".")[2] not in self._junk_words
 
@@ -136,7 +136,7 @@ class Corosync(CorosyncFile):
         for node in sorted(self.nodes, key=lambda node: node.position):
             if self.target.before("3.0"):
                 entry = node.addresses.get(0)
-                if entry and self.usable(entry.text) is True:
+                if entry and self.can_use_address(entry.text) is True:
                     return node
             elif node.has_literal_identity:
                 return node
@@ -152,7 +152,7 @@ class Corosync(CorosyncFile):
         return tuple(
             node
             for node in self.nodes
-            if 0 in node.addresses and self.usable(node.addresses[0].text) is not False
+            if 0 in node.addresses and self.can_use_address(node.addresses[0].text) is not False
         )
 
     @cached_property
@@ -176,7 +176,7 @@ class Corosync(CorosyncFile):
         by_word = {"ipv4": (4,), "ipv6": (6,), "ipv4-6": (4, 6), "ipv6-4": (6, 4)}
         return by_word.get(word or default, by_word[default])
 
-    def usable(self, text: str) -> bool | None:
+    def can_use_address(self, text: str) -> bool | None:
         """Returns whether corosync can use an address. False if it is invalid or of a family that
         ip_version excludes; None if only the node can tell."""
         parsed = address.parse(text)
@@ -211,7 +211,9 @@ class Corosync(CorosyncFile):
         if link is None:
             return 0
         if self.target.before("3.0"):
-            return sum(self.usable(member.entry.text) is not False for member in link.members)
+            return sum(
+                self.can_use_address(member.entry.text) is not False for member in link.members
+            )
         doubled = 0
         if self.target.since("3.1") and self.transport in ("udp", "udpu"):
             # A node with only an address has no nodeid, so corosync generates one. 3.1 writes it into the
@@ -233,7 +235,7 @@ class Crypto(NamedTuple):
 
     cipher: str
     hash: str
-    known: bool
+    has_valid_names: bool
     """Whether corosync knows the words in crypto_cipher and crypto_hash; it rejects others."""
 
     @property

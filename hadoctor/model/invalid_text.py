@@ -184,7 +184,7 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
     parents: dict[int, tuple[Section, str]] = {}
     for position in outline(corosync.document):
         if isinstance(position.node, Section):
-            parents[id(position.node)] = (position.around, position.section_path)
+            parents[id(position.node)] = (position.parent_section, position.section_path)
     seen: set[int] = set()
     for fault in faults:
         if fault.pair is None or fault.section is None:
@@ -283,7 +283,7 @@ class InvalidWord(NamedTuple):
 def invalid_words(corosync: Corosync) -> Iterator[InvalidWord]:
     """Yields the invalid words in the sections totem, logging, system and qb. The quorum section is left
     out, because other programs read it too."""
-    for entry in corosync.cmap.stored:
+    for entry in corosync.cmap.stored_entries:
         option = entry.option
         if option is not None and _is_checked_by_parser(option) and entry.value not in option.words:
             yield InvalidWord(entry, option, Blocks.LOAD)

@@ -17,12 +17,12 @@ PROCESS_SECTION_PREFIX = "resources.process."
 
 
 class TreePosition(NamedTuple):
-    """A node of the syntax tree. `around` is the section that contains it, `path` the path of that section
-    (empty at the top level), and `place` the index of the node in it."""
+    """A node of the syntax tree. `parent_section` is the section that contains it, `path` the path of that
+    section (empty at the top level), and `place` the index of the node in it."""
 
     node: Node
     path: str
-    around: Section
+    parent_section: Section
     place: int
 
     @property
@@ -34,7 +34,7 @@ class TreePosition(NamedTuple):
     @property
     def after(self) -> Node | None:
         """Returns the next node in the same section, if any."""
-        siblings = self.around.children
+        siblings = self.parent_section.children
         return siblings[self.place + 1] if self.place + 1 < len(siblings) else None
 
 

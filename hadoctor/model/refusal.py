@@ -13,7 +13,7 @@ MAX_REFUSALS = 10_000
 """The maximum number of errors to collect. Nobody reads more, and each takes time and memory."""
 
 
-class Stage(Enum):
+class RefusalStage(Enum):
     """The step at which the crm shell rejects the text."""
 
     SYNTAX = "syntax"
@@ -28,7 +28,7 @@ class Stage(Enum):
     """The shell silently drops this part and stores the rest."""
 
 
-class Topic(Enum):
+class RefusalTopic(Enum):
     """The subject of an error: each topic has its own rule."""
 
     SYNTAX = "syntax"
@@ -48,45 +48,47 @@ class Topic(Enum):
 
 _NO_DIGITS = str.maketrans("", "", "0123456789")
 _DEFAULT_TOPICS = {
-    Stage.SYNTAX: Topic.SYNTAX,
-    Stage.CRASH: Topic.SYNTAX,
-    Stage.STRUCTURE: Topic.FIT,
-    Stage.SCHEMA: Topic.SCHEMA,
-    Stage.LOSS: Topic.MEMBER,
+    RefusalStage.SYNTAX: RefusalTopic.SYNTAX,
+    RefusalStage.CRASH: RefusalTopic.SYNTAX,
+    RefusalStage.STRUCTURE: RefusalTopic.FIT,
+    RefusalStage.SCHEMA: RefusalTopic.SCHEMA,
+    RefusalStage.LOSS: RefusalTopic.MEMBER,
 }
 
 
 class ConfigRefusal(NamedTuple):
     """An error in a Pacemaker configuration. `message` is in lower case."""
 
-    stage: Stage
+    stage: RefusalStage
     message: str
     at: Span
     expected: str = ""
     """The valid form, if the message does not say it."""
     notes: tuple[Note, ...] = ()
-    about: Topic | None = None
+    about: RefusalTopic | None = None
     """The topic, if it is not the usual one of the stage."""
-    near: str = ""
+    suggestion: str = ""
     """The known word that the unknown word resembles, if any."""
-    missing: bool = False
+    is_undefined_name: bool = False
     """Whether the only fault is that the text does not define the name that `at` points to."""
-    dated: bool = False
+    is_valid_in_pacemaker_1: bool = False
     """Whether Pacemaker 1 accepted this configuration."""
 
     @property
     def text(self) -> str:
         """Returns the message, followed by a suggestion or the valid form."""
         expected = f"; expected {self.expected}" if self.expected else ""
-        return f"{self.message}{did_you_mean(self.near) or expected}"
+        return f"{self.message}{did_you_mean(self.suggestion) or expected}"
 
     @property
-    def elsewhere(self) -> bool:
+    def may_exist_in_cluster(self) -> bool:
         """Returns whether the missing name may be defined in the cluster, rather than misspelt. Names such
         as vip1 and vip2, or fs_a and fs_b, are siblings rather than misspellings."""
-        if not self.missing or not self.near:
-            return self.missing
-        written, known = (name.lower().replace("_", "-") for name in (self.at.text, self.near))
+        if not self.is_undefined_name or not self.suggestion:
+            return self.is_undefined_name
+        written, known = (
+            name.lower().replace("_", "-") for name in (self.at.text, self.suggestion)
+        )
         if written != known and written.translate(_NO_DIGITS) == known.translate(_NO_DIGITS):
             return True
         # A misspelling has one letter more or less than the known name, or the same letters in another
@@ -98,8 +100,8 @@ class ConfigRefusal(NamedTuple):
     @property
     def refused(self) -> bool:
         """Returns whether the configuration is rejected, rather than stored without this part."""
-        return self.stage is not Stage.LOSS
+        return self.stage is not RefusalStage.LOSS
 
     @property
-    def topic(self) -> Topic:
+    def topic(self) -> RefusalTopic:
         return self.about or _DEFAULT_TOPICS[self.stage]

@@ -50,7 +50,7 @@ class Schema:
         """Returns the names of the options of a section."""
         return self._keys.get(section, ())
 
-    def elsewhere(self, key: str) -> Sequence[str]:
+    def sections_with_option(self, key: str) -> Sequence[str]:
         """Returns the sections that have an option of this name."""
         return self._sections_by_key.get(key, ())
 

@@ -328,10 +328,10 @@ def _gid(name: str) -> int:
 
 
 class EntryInfo(NamedTuple):
-    """A journal entry, and how much of it can be undone now (`way`)."""
+    """A journal entry, and how much of it can be undone now (`reversibility`)."""
 
     entry: JournalEntry
-    way: Reversibility
+    reversibility: Reversibility
     failed_at: float | None = None
     """When the repair failed, on the node's clock; None unless it was started and has failed."""
 
@@ -366,7 +366,7 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     # Retry: a service may only start under an alias that a record undone later has restored.
     failed = _try_undo(executor, (record for record, _ in to_retry))
     reversibility = current_reversibility(entry.records)
-    leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting))
+    leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting_effects))
     state = EntryState.STUCK if failed or not reversibility.open else EntryState.UNDONE
     why = "; ".join(text for text in (why, leftovers) if text)
     return _try_save(journal, entry._replace(state=state, why=why))

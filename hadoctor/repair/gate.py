@@ -111,7 +111,7 @@ class Gate:
             return Prediction(objections=tuple(unmet), applies=False)
         return self.whole_run(tasks)
 
-    def printed(self, rollout: Rollout) -> Prediction:
+    def predict_printed(self, rollout: Rollout) -> Prediction:
         """Judges a rollout whose conditions a human checks."""
         if not self.status.nodes.keys() >= {*rollout.nodes}:
             return Prediction()
@@ -139,7 +139,7 @@ class Gate:
     def stop_of_corosync(self, nodes: Collection[str]) -> Iterator[str]:
         return QuorumModel(self._access, self.status).stop(nodes, [COROSYNC])
 
-    def rest(self, run: RolloutRun) -> Prediction:
+    def predict_remainder(self, run: RolloutRun) -> Prediction:
         """Predicts the rest of an interrupted run. No loss is refused yet: it must not stay half done."""
 
         def follow(simulation: Simulation) -> None:

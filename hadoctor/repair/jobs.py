@@ -95,7 +95,7 @@ class Job(NamedTuple):
             return not finding.code.startswith("FW")
         return bool(self.prediction.joining) and when_of(finding) is When.SETUP
 
-    def like(self, other: Job) -> bool:
+    def has_same_work(self, other: Job) -> bool:
         """Returns whether both jobs have the same work and effect. Messages may differ in numbers."""
         return (self.key, _work(self), self.preview) == (other.key, _work(other), other.preview)
 

@@ -230,7 +230,7 @@ _CLEANUP = "--cleanup"
 class Reversibility(NamedTuple):
     """How much of a repair can be undone. For example, a started daemon keeps running."""
 
-    lasting: tuple[str, ...]
+    lasting_effects: tuple[str, ...]
     """Descriptions of the effects that no undo removes."""
     open: bool
     """Whether an undo is possible: it reverses something, or there is nothing to reverse."""

@@ -116,7 +116,7 @@ def describe_undo(repair: Repair) -> str:
     reversal = planned_reversibility(repair)
     if not reversal.open:
         return "cannot be undone"
-    return "hadoctor undo" + (" (partly)" if reversal.lasting else "")
+    return "hadoctor undo" + (" (partly)" if reversal.lasting_effects else "")
 
 
 def _procedure_lines(procedure: Procedure) -> Lines:

@@ -187,7 +187,7 @@ def _remote_nodes(pacemaker: Pacemaker) -> Iterator[str]:
         name = remote_name(resource)
         if name:
             yield name
-    for bundle in pacemaker.top:
+    for bundle in pacemaker.top_level_resources:
         if bundle.kind == "bundle" and any(bundle.element.all("primitive")):
             yield from (f"{bundle.id}-{number}" for number in range(_replica_count(bundle)))
 

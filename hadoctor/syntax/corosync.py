@@ -27,14 +27,16 @@ def parse(source: Source, target: Target = DEFAULT) -> Document:
         problems = sorted(unreadable + problems, key=lambda problem: problem.at.start)
     brace_problems = builder.brace_problems()
     if not brace_problems:
-        return Document(source, root, tuple(problems), nesting_sure=True)
+        return Document(source, root, tuple(problems), has_balanced_braces=True)
 
     # The braces do not match. Build the tree again, with the nesting that the indentation suggests.
     line_tokens, causes = close_by_indentation(
         source, line_tokens, builder.sections, brace_problems
     )
     root = _ConfTreeBuilder(source, reader).build(parse_tokens("corosync", line_tokens))
-    return Document(source, root, (*problems, *(causes or brace_problems)), nesting_sure=False)
+    return Document(
+        source, root, (*problems, *(causes or brace_problems)), has_balanced_braces=False
+    )
 
 
 class _ConfTreeBuilder:
@@ -321,7 +323,7 @@ def _readable_parts(
             kind = SyntaxProblemKind.NUL if "\0" in piece else SyntaxProblemKind.LINE_TOO_LONG
             end = line_start + len(line.rstrip("\r\n"))
             at = source.span(start, max(start, end))
-            problems.append(Problem(kind, at, refused=reader.strict))
+            problems.append(Problem(kind, at, rejects_file=reader.strict))
             if reader.strict:
                 yield make_token("UNREADABLE", line, line_start)
                 return

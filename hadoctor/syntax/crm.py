@@ -86,7 +86,7 @@ class CrmScript(NamedTuple):
     statements: LazyStatements
     problems: tuple[Fault, ...] = ()
     """Errors of the whole text. The error of a statement is in its `fault`."""
-    lost: tuple[ElementComment, ...] = ()
+    dropped_comments: tuple[ElementComment, ...] = ()
     """Comments after the last statement, which the shell drops."""
 
 

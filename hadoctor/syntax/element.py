@@ -59,7 +59,7 @@ class Value:
         return Value(text, self.start, self.end, self.name_start)
 
     @property
-    def written(self) -> bool:
+    def is_in_text(self) -> bool:
         """Returns whether the value is in the text. Generated values are not, such as the id of a list that
         has none in the text."""
         return self.start >= 0
@@ -149,7 +149,7 @@ class Element:
     def place(self, name: str) -> Span:
         """Returns the place of an attribute's value, or of the element if the attribute is not written."""
         value = self.attributes.get(name)
-        if value is None or not value.written:
+        if value is None or not value.is_in_text:
             return self.span
         return Span(self.source, value.start, value.end)
 

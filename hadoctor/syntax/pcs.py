@@ -40,7 +40,7 @@ class Word(NamedTuple):
             self.at,
         )
 
-    def typed(self) -> tuple[str, Word]:
+    def split_type(self) -> tuple[str, Word]:
         """Returns the type and the value of a word such as `regexp%PATTERN`. A plain word has the empty
         type."""
         kind, percent, text = self.text.partition("%")

@@ -171,12 +171,12 @@ class SyntaxProblemKind(Enum):
 class Problem(NamedTuple):
     """A syntax error.
 
-    `refused` is True if this release of corosync rejects the file because of it; otherwise corosync
+    `rejects_file` is True if this release of corosync rejects the file because of it; otherwise corosync
     silently drops the text that it cannot use. `other` is a second place that explains the error."""
 
     kind: SyntaxProblemKind
     at: Span
-    refused: bool = True
+    rejects_file: bool = True
     other: Span | None = None
     text: str = ""
 
@@ -187,6 +187,6 @@ class Document(NamedTuple):
     source: Source
     root: Section
     problems: tuple[Problem, ...]
-    nesting_sure: bool
+    has_balanced_braces: bool
     """False if braces are missing or surplus. Sections were then closed by indentation, which is good
     enough for hints, but not for reporting that a section lacks something."""

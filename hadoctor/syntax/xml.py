@@ -37,14 +37,14 @@ class XmlProblem(NamedTuple):
     """A problem in the text.
 
     `fatal` is True if the text is not well-formed, and reading ended there. Otherwise the problem is text
-    between elements, and `refused` says whether Pacemaker rejects it. Pacemaker drops plain text before it
-    validates the XML. It keeps a CDATA section, which its schemas do not allow. The crm shell drops
+    between elements, and `rejects_file` says whether Pacemaker rejects it. Pacemaker drops plain text before
+    it validates the XML. It keeps a CDATA section, which its schemas do not allow. The crm shell drops
     both."""
 
     message: str
     at: Span
     fatal: bool = True
-    refused: bool = True
+    rejects_file: bool = True
 
 
 class XmlDocument(NamedTuple):
@@ -272,7 +272,7 @@ class _ElementBuilder:
         description = "a CDATA section" if self.in_cdata else "text"
         message = f"{description} inside <{self.stack[-1].tag}>, which can contain only elements"
         text_span = self.span(start, end)
-        self.problems.append(XmlProblem(message, text_span, False, refused=self.in_cdata))
+        self.problems.append(XmlProblem(message, text_span, False, rejects_file=self.in_cdata))
 
     def cdata(self, *, begins: bool) -> None:
         self.in_cdata = begins

@@ -42,7 +42,7 @@ class RemovedSetting(NamedTuple):
     at: Span
     effect: str
     """What Pacemaker 3, or every release, does with the setting."""
-    lost: bool
+    is_dropped: bool
     """Whether Pacemaker 3 drops or ignores the setting; otherwise it translates the setting."""
     fix: Fix | None = None
 
@@ -84,7 +84,7 @@ def _check_property(
             f"'{name}' is now called '{old_option.name}'",
             setting.name_at,
             "Pacemaker 3 ignores the old name until 'cibadmin --upgrade' translates it",
-            lost=pacemaker.target.since("3.0"),
+            is_dropped=pacemaker.target.since("3.0"),
             fix=None
             if old_option.name in pacemaker.properties
             else fix(
@@ -103,7 +103,7 @@ def _check_property(
             setting.span,
             "Pacemaker 3 drops it"
             + ("" if enabled else f"; '{setting.value}' was the default anyway"),
-            lost=enabled,
+            is_dropped=enabled,
             fix=fix(
                 f"remove {name}",
                 change,
@@ -119,7 +119,7 @@ def _check_property(
             message,
             setting.at,
             effect,
-            lost=False,
+            is_dropped=False,
             fix=fix(f"set {name}=off", change, applicability=SAFE),
         )
 
@@ -136,7 +136,9 @@ def _check_meta_attribute(setting: Setting) -> Iterator[RemovedSetting]:
     # `until` is the first release without the option, so no release from 3.0 on has it.
     if variants and all(row.until and _PACEMAKER_3_0.since(row.until) for row in variants):
         message = f"obsolete meta attribute '{name}'"
-        yield RemovedSetting(name, message, setting.name_at, "Pacemaker 3 drops it", lost=True)
+        yield RemovedSetting(
+            name, message, setting.name_at, "Pacemaker 3 drops it", is_dropped=True
+        )
 
 
 def _check_element(element: Element) -> Iterator[RemovedSetting]:
@@ -148,12 +150,12 @@ def _check_element(element: Element) -> Iterator[RemovedSetting]:
                 f"'{element.id}' has the obsolete resource class '{agent_class}'",
                 element.place("class"),
                 "Pacemaker 3 drops it, with its constraints and any group or clone left empty",
-                lost=True,
+                is_dropped=True,
             )
     elif element.tag == "rkt":
         effect = "Pacemaker 3 drops the whole bundle, with its constraints"
         yield RemovedSetting(
-            "rkt", "obsolete bundle of rkt containers", element.span, effect, lost=True
+            "rkt", "obsolete bundle of rkt containers", element.span, effect, is_dropped=True
         )
     elif element.tag in ("docker", "podman") and element.get("masters") is not None:
         change = rename_attribute(element, "masters", "promoted-max")
@@ -162,30 +164,30 @@ def _check_element(element: Element) -> Iterator[RemovedSetting]:
             "'masters' of a bundle is now called 'promoted-max'",
             element.place("masters"),
             "Pacemaker 3 translates it",
-            lost=False,
+            is_dropped=False,
             fix=fix("rename it to promoted-max", change, applicability=SAFE),
         )
     elif element.tag == "lifetime":
         effect = "Pacemaker 3 drops it, or the whole constraint if that has a node and a score"
         yield RemovedSetting(
-            "lifetime", "obsolete lifetime of a constraint", element.span, effect, lost=True
+            "lifetime", "obsolete lifetime of a constraint", element.span, effect, is_dropped=True
         )
     elif element.tag == "date_spec" and element.get("moon") is not None:
         effect = "Pacemaker 3 drops it; a date_spec with nothing else is then always true"
         yield RemovedSetting(
-            "moon", "obsolete 'moon' in a date_spec", element.place("moon"), effect, lost=True
+            "moon", "obsolete 'moon' in a date_spec", element.place("moon"), effect, is_dropped=True
         )
     elif element.tag == "node" and element.get("type") == "ping":
         effect = "Pacemaker 3 treats it as a cluster node that is lost, and fences it"
         message = f"'{element.get('uname') or element.id}' has the obsolete node type 'ping'"
-        yield RemovedSetting("ping", message, element.place("type"), effect, lost=True)
+        yield RemovedSetting("ping", message, element.place("type"), effect, is_dropped=True)
     elif element.tag == "fencing-level":
         index = values.integer(element.get("index") or "")
         if index is not None and index > _MAX_FENCING_LEVEL:
             message = f"fencing level {index} is above the maximum of {_MAX_FENCING_LEVEL}"
             effect = NOT_USED
-            yield RemovedSetting("level", message, element.place("index"), effect, lost=True)
+            yield RemovedSetting("level", message, element.place("index"), effect, is_dropped=True)
     elif element.tag in ("instance_attributes", "meta_attributes") and element.get("id-ref"):
         message = f"the list '{element.get('id-ref')}' is used by reference"
         effect = "Pacemaker 3.0.2 does not find it: the resource runs without its values"
-        yield RemovedSetting("id-ref", message, element.place("id-ref"), effect, lost=True)
+        yield RemovedSetting("id-ref", message, element.place("id-ref"), effect, is_dropped=True)

@@ -37,16 +37,17 @@ The parser of crmsh 4.4.1 and 5.1.0, which is asked by the tests.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity, Unchecked
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
 @rule("PCM001", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def crm_dump_unparseable(file: PacemakerFile) -> Findings:
     if file.notation == "crm":
-        if file.altered:
-            yield file.altered
+        # The file is a template, or copying has damaged it, e.g. with line numbers or as UTF-16.
+        if file.copy_or_template_finding:
+            yield file.copy_or_template_finding
         yield from file.damage
-        yield from file.findings(Topic.SYNTAX)
+        yield from file.findings(RefusalTopic.SYNTAX)
         for at in file.variables:
             yield Unchecked("the statement contains a variable of the script", at)

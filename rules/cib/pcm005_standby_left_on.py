@@ -76,7 +76,7 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
 
 def _may_have_unlisted_nodes(pacemaker: Pacemaker) -> bool:
     """Returns whether resources create nodes that need not be listed: remote nodes, guests, bundles."""
-    return any(resource.kind == "bundle" for resource in pacemaker.top) or any(
+    return any(resource.kind == "bundle" for resource in pacemaker.top_level_resources) or any(
         primitive.meta("remote-node")
         or (primitive.agent and primitive.agent.name == "ocf:pacemaker:remote")
         for primitive in pacemaker.primitives

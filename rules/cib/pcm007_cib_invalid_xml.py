@@ -29,7 +29,7 @@ crm_verify of Pacemaker 2.1.5 (takes the broken file, exit 0), 3.0.0 and 3.0.2 (
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
@@ -37,10 +37,11 @@ from hadoctor.rule import Findings, rule
 def cib_invalid_xml(file: PacemakerFile) -> Findings:
     if file.notation != "cib":
         return
-    if file.altered:
-        yield file.altered
+    # The file is a template, or copying has damaged it, e.g. with line numbers or as UTF-16.
+    if file.copy_or_template_finding:
+        yield file.copy_or_template_finding
     broken = False
-    for finding in file.findings(Topic.SYNTAX):
+    for finding in file.findings(RefusalTopic.SYNTAX):
         broken = True
         # Whether Pacemaker rejects the file depends on the release and the fault, so the finding does not
         # claim it.

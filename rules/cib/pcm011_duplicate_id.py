@@ -32,13 +32,13 @@ crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
 @rule("PCM011", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def duplicate_id(file: PacemakerFile) -> Findings:
-    for finding in file.findings(Topic.ID):
+    for finding in file.findings(RefusalTopic.ID):
         if file.notation == "crm" and finding.at.text.lstrip("\"'").startswith("#health"):
             # The cluster is fine: `crm configure show` prints this for attributes from crm_attribute.
             why = "the attribute is valid, but to load this text it needs an id: $ID:NAME=VALUE"

@@ -32,10 +32,10 @@ crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
 @rule("PCM012", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def dangling_reference(file: PacemakerFile) -> Findings:
-    yield from file.findings(Topic.REFERENCE)
+    yield from file.findings(RefusalTopic.REFERENCE)

@@ -98,7 +98,7 @@ def _resources_without_location(pacemaker: Pacemaker) -> Iterator[Resource]:
             allowed.update(resource.id for resource in pacemaker.named(member.name))
     if len(patterns) > MAX_PATTERNS:
         return
-    for resource in pacemaker.top:
+    for resource in pacemaker.top_level_resources:
         ids = {part.id for part in resource.walk()}
         if not ids & allowed and not any(
             _may_match(pattern, id_) for pattern in patterns for id_ in ids

@@ -50,9 +50,9 @@ from ._removed_in_3 import RemovedSetting, find_removed_settings
 @rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
-    is_rejected = file.refused()
+    is_rejected = file.rejection_test()
     by_kind: dict[str, list[RemovedSetting]] = {}
-    for setting in find_removed_settings(pacemaker, translated=pacemaker.translated):
+    for setting in find_removed_settings(pacemaker, translated=pacemaker.has_legacy_schema):
         # Only Pacemaker 3.0.2 and later fail to find a list of attributes that is used by `id-ref`.
         if not is_rejected(setting.at) and (
             setting.kind != "id-ref" or pacemaker.target.since("3.0.2")
@@ -61,7 +61,7 @@ def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     for group in by_kind.values():
         first = group[0]
         more = f", and {len(group) - 1} more" if len(group) > 1 else ""
-        if not first.lost:
+        if not first.is_dropped:
             severity = Severity.INFO
         else:
             severity = Severity.ERROR if is_version_3 else Severity.WARNING

@@ -34,7 +34,7 @@ from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.crm.objects import CONTAINERS, MEMBERS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
@@ -43,7 +43,7 @@ def schema_violation(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> Fin
     skipped_offsets = (
         _seemingly_empty_containers(pacemaker) if isinstance(pacemaker, Pacemaker) else frozenset()
     )
-    for finding in file.findings(Topic.SCHEMA):
+    for finding in file.findings(RefusalTopic.SCHEMA):
         if finding.at.start not in skipped_offsets:
             yield finding
 

@@ -33,11 +33,11 @@ crmsh 4.4.1 and 5.1.0, which are asked by the tests.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
 @rule("PCM023", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def statements_do_not_fit(file: PacemakerFile) -> Findings:
-    yield from file.findings(Topic.FIT)
-    yield from file.findings(Topic.MEMBER)
+    yield from file.findings(RefusalTopic.FIT)
+    yield from file.findings(RefusalTopic.MEMBER)

@@ -58,7 +58,7 @@ def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         return
     for element in pacemaker.elements:
         for name, value in element.attributes.items():
-            if value.written and name not in SKIPPED_ATTRIBUTES:
+            if value.is_in_text and name not in SKIPPED_ATTRIBUTES:
                 at = Span(element.source, value.start, value.end)
                 message = _describe_garbling(at.text, value.text, file.notation)
                 if message:

@@ -39,7 +39,7 @@ pcs(8) of 0.9.169 to 0.12.3.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
@@ -47,6 +47,6 @@ from hadoctor.rule import Findings, rule
 def pcs_command_unreadable(file: PacemakerFile) -> Findings:
     if file.notation == "pcs":
         yield from file.damage
-        yield from file.findings(Topic.SYNTAX)
+        yield from file.findings(RefusalTopic.SYNTAX)
         yield from file.not_understood
         yield from file.unchecked

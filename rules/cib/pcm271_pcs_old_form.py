@@ -52,13 +52,13 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
         yield _old_release_finding(pcs, file.old_forms)
         return
     for old_form in file.old_forms:
-        title = f"write '{old_form.instead}'"
+        title = f"write '{old_form.new_form}'"
         # The text of an edit has one character for each byte of the file.
         edit = Edit(old_form.at, old_form.replacement.encode().decode("latin-1"))
         yield Finding(
-            f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.instead}'",
+            f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.new_form}'",
             at=old_form.at,
-            why=f"it was removed in pcs {old_form.gone}",
+            why=f"it was removed in pcs {old_form.removed_in}",
             blocks=Blocks.LOAD,
             fix=Fix(title, (edit,)) if old_form.replacement else None,
         )
@@ -66,13 +66,13 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
 
 def _old_release_finding(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
     """Returns one finding for a file whose command forms show that it was written for an older pcs."""
-    first, *others = sorted(forms, key=lambda form: (release(form.gone), form.at.start))
+    first, *others = sorted(forms, key=lambda form: (release(form.removed_in), form.at.start))
     return Finding(
         f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",
         at=first.at,
-        notes=tuple(Note(form.at, f"now '{form.instead}'") for form in (first, *others)),
-        why=f"since {first.gone}, pcs does not accept {first.what}",
+        notes=tuple(Note(form.at, f"now '{form.new_form}'") for form in (first, *others)),
+        why=f"since {first.removed_in}, pcs does not accept {first.what}",
         severity=Severity.INFO,
-        fix=guided(f"for a newer release, --target pcs={first.gone} lists what to change"),
+        fix=guided(f"for a newer release, --target pcs={first.removed_in} lists what to change"),
         data=ForOlderRelease("pacemaker") if pcs.before("0.10") else None,
     )

@@ -42,5 +42,5 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM275", severity=Severity.ERROR)
 def placeholder_in_cib(_file: PacemakerFile | Unknown, template: Template | Unknown) -> Findings:
-    if isinstance(template, Template) and template.answer:
-        yield template.answer
+    if isinstance(template, Template) and template.placeholder_finding:
+        yield template.placeholder_finding

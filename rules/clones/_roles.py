@@ -11,7 +11,7 @@ def tied_to_role(
 ) -> bool:
     """Returns whether the resource, or a resource that it runs with, has a colocation with one of these
     roles of the clone."""
-    representatives, tied = pacemaker.once(_role_colocations)
+    representatives, tied = pacemaker.cached(_role_colocations)
     return any(
         (representatives.get(resource.top, resource.top), clone, role) in tied for role in roles
     )
@@ -22,7 +22,7 @@ def _role_colocations(
 ) -> tuple[dict[Resource, Resource], set[tuple[Resource, Resource, str]]]:
     """Returns the representative of each resource (see `_representatives`), and a (representative, clone,
     role) for each colocation with a role of a promotable clone."""
-    pairs = pacemaker.once(colocation_pairs)
+    pairs = pacemaker.cached(colocation_pairs)
     representatives = _representatives(pairs)
     tied = set()
     for pair in pairs:

@@ -48,15 +48,15 @@ from ._roles import tied_to_role
 
 @rule("CON160", severity=Severity.WARNING)
 def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
+    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top_level_resources):
         return
-    for pair in pacemaker.once(colocation_pairs):
+    for pair in pacemaker.cached(colocation_pairs):
         follower, clone = pair.follower, pair.leader.top
         if pair.score <= 0 or follower.clone or not _has_one_primary(clone):
             continue
         if tied_to_role(
             pacemaker, follower, clone, (*PROMOTED_ROLES, *UNPROMOTED_ROLES)
-        ) or follower.top.id in pacemaker.once(placed_by_service_state):
+        ) or follower.top.id in pacemaker.cached(placed_by_service_state):
             continue
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",

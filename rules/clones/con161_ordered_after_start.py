@@ -60,7 +60,7 @@ from ._roles import tied_to_role
 
 @rule("CON161", severity=Severity.WARNING)
 def ordered_after_start(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
+    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top_level_resources):
         return
     yield from _check_orders_after_start(pacemaker)
     if is_complete_configuration(pacemaker):
@@ -68,13 +68,13 @@ def ordered_after_start(pacemaker: Pacemaker) -> Findings:
 
 
 def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
-    for pair in pacemaker.once(order_pairs):
+    for pair in pacemaker.cached(order_pairs):
         follower, clone = pair.follower, pair.leader.top
         if pair.actions != ("start", "start") or follower.clone or not clone.promotable:
             continue
         # A tool of the agent's vendor writes these constraints, so they are not the administrator's
         # mistake.
-        if any(primitive.traits.generated for primitive in clone.primitives()):
+        if any(primitive.agent_traits.generated for primitive in clone.primitives()):
             continue
         if tied_to_role(pacemaker, follower, clone, PROMOTED_ROLES) and _is_unordered(
             pacemaker, follower, clone
@@ -97,10 +97,10 @@ def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
 def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
     # Any order between the two shows that the administrator has considered it.
     handled = {
-        frozenset((pair.follower.top, pair.leader.top)) for pair in pacemaker.once(order_pairs)
+        frozenset((pair.follower.top, pair.leader.top)) for pair in pacemaker.cached(order_pairs)
     }
     stack = StorageStack(pacemaker)
-    for pair in pacemaker.once(colocation_pairs):
+    for pair in pacemaker.cached(colocation_pairs):
         follower, clone = pair.follower.top, pair.leader.top
         if pair.score != INFINITY or not is_promoted(pair.as_leader.role) or not clone.promotable:
             continue
@@ -128,7 +128,7 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
     on top of it, which has its own order constraint."""
     primitives = list(clone.primitives())
     if any(
-        primitive.traits.colocated_without_order or primitive.traits.generated
+        primitive.agent_traits.colocated_without_order or primitive.agent_traits.generated
         for primitive in primitives
     ):
         return False
@@ -138,7 +138,7 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
 
 def _is_unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
     """Returns whether the resource starts neither after the promotion nor, on purpose, before it."""
-    graph = pacemaker.once(ConstraintGraphs).all_orders
+    graph = pacemaker.cached(ConstraintGraphs).all_orders
     # In the graph, `promote.` is the end of a promotion and `start>` is the beginning of a start.
     promotion = [(part.id, "promote.") for part in clone.walk()]
     start = [(part.id, "start>") for part in resource.walk()]

@@ -52,7 +52,7 @@ from hadoctor.thing import resources
 def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
-    for top in pacemaker.top:
+    for top in pacemaker.top_level_resources:
         primitives = list(top.primitives())
         if top.promotable and primitives and all(map(_cannot_be_promoted, primitives)):
             setting = top.own_meta.get("promotable")
@@ -65,7 +65,7 @@ def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
             )
         for primitive in primitives:
             if _lacks_clone(pacemaker, primitive):
-                kind = primitive.traits.runs_as
+                kind = primitive.agent_traits.runs_as
                 yield Finding(
                     f"'{primitive.id}' is not in a {kind}, which its agent requires",
                     (primitive.clone or primitive).id_at,
@@ -80,13 +80,13 @@ def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
 
 
 def _cannot_be_promoted(resource: Resource) -> bool:
-    metadata = resource.facts
+    metadata = resource.agent_metadata
     return metadata is not None and not metadata.is_presumed_copy and not metadata.promotable
 
 
 def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:
     # The kind of clone that the agent requires: `clone`, `promotable clone`, or empty for none.
-    kind = resource.traits.runs_as
+    kind = resource.agent_traits.runs_as
     # RES026 checks the clones of DRBD.
     if not kind or is_agent(resource, "ocf:linbit:drbd"):
         return False

@@ -32,12 +32,12 @@ crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Reach, Severity, Unchecked
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
 @rule("CON001", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def constraint_unknown_resource(file: PacemakerFile) -> Findings:
-    yield from file.findings(Topic.CONSTRAINT)
+    yield from file.findings(RefusalTopic.CONSTRAINT)
     for at in file.elsewhere:
         yield Unchecked(f"'{at.text}' is not defined here; it must exist in the cluster", at)

@@ -69,7 +69,7 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
         from hadoctor.facts.node.shell import Shell, shell_of  # imported late: rarely needed
 
         uses_pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
-        command = (Shell.PCS if uses_pcs else shell_of(identity)).clear(name)
+        command = (Shell.PCS if uses_pcs else shell_of(identity)).clear_move(name)
         yield Finding(
             f"leftover move constraint '{location.id}' {_describe_effect(location)}"
             + (" until its end date" if expires else ""),

@@ -55,7 +55,7 @@ from hadoctor.syntax.element import Element
 @rule("CON003", severity=Severity.WARNING)
 def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
-    if not nodes.complete:
+    if not nodes.knows_all_nodes:
         return
     unknown_nodes: dict[str, list[tuple[Element, str, bool]]] = {}
     for element, attribute, ban in _node_references(pacemaker):
@@ -65,7 +65,7 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     for name, references in unknown_nodes.items():
         element, attribute, _ = references[0]
         only_bans = all(ban for _, _, ban in references)
-        meant = nodes.near(name)
+        meant = nodes.similar_name(name)
 
         yield Finding(
             f"constraint with unknown node '{name}'{did_you_mean(meant)}",

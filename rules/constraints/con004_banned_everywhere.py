@@ -55,7 +55,7 @@ from hadoctor.thing import resources
 @rule("CON004", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
-    if not nodes.complete:
+    if not nodes.knows_all_nodes:
         return
     all_bans = bans(pacemaker, nodes.all)
     reported: set[str] = set()

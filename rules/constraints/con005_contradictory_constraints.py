@@ -78,12 +78,12 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
         if finding is not None:
             self_referring.add(constraint.id)
             yield finding
-    for cycle in pacemaker.once(ConstraintGraphs).all_orders.cycles():
+    for cycle in pacemaker.cached(ConstraintGraphs).all_orders.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " before ".join(_cycle_names(cycle))
             why = "if all of them have to start, none of them does"
             yield _cycle_finding(cycle, f"circular order: {text}", why)
-    for cycle in pacemaker.once(ConstraintGraphs).together.cycles():
+    for cycle in pacemaker.cached(ConstraintGraphs).mandatory_colocations.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_cycle_names(cycle))
             why = "Pacemaker ignores one of the constraints, so one resource can run without the others"

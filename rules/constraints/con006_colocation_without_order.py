@@ -62,7 +62,7 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
         return
     # In both loops, `upper` is the resource that may need a disk, and `lower` the one that may provide it.
     # The searches in the graphs return None if they take too long, which is not reported.
-    stack, graphs = StorageStack(pacemaker), pacemaker.once(ConstraintGraphs)
+    stack, graphs = StorageStack(pacemaker), pacemaker.cached(ConstraintGraphs)
     checked: set[tuple[str, str]] = set()
     for colocation in pacemaker.colocations:
         if colocation.score != INFINITY:
@@ -100,11 +100,11 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
                     runs_on_many = upper.clone is not None or (
                         lower.clone is not None and not promoted
                     )
-                    apart = is_colocated_with(graphs.near, user, disk) is False
+                    apart = is_colocated_with(graphs.positive_colocations, user, disk) is False
                     if (
                         not runs_on_many
                         and apart
-                        and is_colocated_with(graphs.near, disk, user) is False
+                        and is_colocated_with(graphs.positive_colocations, disk, user) is False
                     ):
                         yield Finding(
                             f"'{user.id}' is ordered after '{lower.id}' but not colocated with it",

@@ -55,7 +55,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON007", severity=Severity.WARNING)
 def colocation_direction(pacemaker: Pacemaker) -> Findings:
-    stack, graphs = StorageStack(pacemaker), pacemaker.once(ConstraintGraphs)
+    stack, graphs = StorageStack(pacemaker), pacemaker.cached(ConstraintGraphs)
     for colocation in pacemaker.colocations:
         dependent, primary = colocation.dependent, colocation.primary
         if colocation.score != INFINITY or dependent is None or primary is None:
@@ -69,7 +69,7 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
                 )
                 if (
                     user_and_disk is None
-                    or is_colocated_with(graphs.together, upper, lower) is not False
+                    or is_colocated_with(graphs.mandatory_colocations, upper, lower) is not False
                 ):
                     continue
                 user, disk = user_and_disk

@@ -108,7 +108,7 @@ def _written_score(order: Order) -> tuple[str | None, Span | None]:
     if element.get("kind") is None and order.score is not None:
         return order.score_text, element.place("score")
     kind = element.attributes.get("kind")
-    if kind is None or not kind.written:
+    if kind is None or not kind.is_in_text:
         return None, None
     at = element.place("kind")
     # If the written text is not the kind itself, it is the score that the parser has turned into the kind.

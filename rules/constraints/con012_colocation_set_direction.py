@@ -63,8 +63,8 @@ def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
     if not with_sets or not pacemaker.orders:
         return
     order_graph, colocation_graph = (
-        pacemaker.once(ConstraintGraphs).mandatory,
-        pacemaker.once(ConstraintGraphs).together,
+        pacemaker.cached(ConstraintGraphs).mandatory,
+        pacemaker.cached(ConstraintGraphs).mandatory_colocations,
     )
     for colocation in with_sets:
         for dependent, primary in constraint_pairs(colocation):

@@ -53,8 +53,8 @@ def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
     # Only a finite score other than 0 can be outweighed.
     if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):
         return
-    pairs = pacemaker.once(colocation_pairs)
-    totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}
+    pairs = pacemaker.cached(colocation_pairs)
+    totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top_level_resources}
     mandatory_followers = {pair.follower.top for pair in pairs if pair.score == INFINITY}
     seen = set()
     for pair in pairs:

@@ -116,7 +116,7 @@ def _starts_first(pacemaker: Pacemaker, service: Resource, address: Resource) ->
     group = service.parent
     if group is not None and group is address.parent:
         return group.children.index(service) < group.children.index(address)
-    return starts_before(pacemaker.once(ConstraintGraphs).all_orders, service, address) is True
+    return starts_before(pacemaker.cached(ConstraintGraphs).all_orders, service, address) is True
 
 
 def _late_address_finding(service: Resource, address: Resource, *, certain: bool) -> Finding:

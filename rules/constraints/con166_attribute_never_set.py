@@ -125,7 +125,7 @@ def _used_attributes(pacemaker: Pacemaker) -> Iterator[tuple[str, tuple[Element,
 
 def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
     """Yields shell patterns for the node attributes that the agent of the resource sets."""
-    for pattern in resource.traits.sets:
+    for pattern in resource.agent_traits.sets:
         params = {param.name: setting_text(param) for param in resource.own_params}
         # The pattern has placeholders for the id and the parameters. One without a value matches anything.
         yield pattern.format_map(defaultdict(lambda: "*", params, id=resource.id))
@@ -133,11 +133,11 @@ def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
 
 def _attributes_in_parameters(resource: Resource) -> Iterator[str]:
     """Yields the values of the parameters that name a node attribute."""
-    for parameter in resource.facts.parameters.values() if resource.facts else ():
+    for parameter in resource.agent_metadata.parameters.values() if resource.agent_metadata else ():
         if parameter.name == "name" or "attr" in parameter.name:
             yield setting_text(resource.param(parameter.name)) or parameter.default or ""
 
 
 def _has_unknown_agent(resource: Resource) -> bool:
-    agent, facts = resource.agent, resource.facts
+    agent, facts = resource.agent, resource.agent_metadata
     return agent is None or (agent.class_ == "ocf" and (facts is None or facts.is_presumed_copy))

@@ -89,11 +89,11 @@ def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | U
             at=tags[0],
             notes=repetition_notes(tags, "another one"),
             why="corosync reads the '{' as the start of a section",
-            blocks=Blocks.LOAD if any(problem.refused for problem in tagged) else None,
+            blocks=Blocks.LOAD if any(problem.rejects_file for problem in tagged) else None,
         )
     for problem in others:
         yield from _check_text_beside_brace(problem)
-    nesting_sure = corosync.document.nesting_sure
+    nesting_sure = corosync.document.has_balanced_braces
     for _, pair in pairs(corosync.document):
         # Without a space before it, the brace may belong to the value, unless a brace is missing.
         if ends_with_brace(pair.value) or (not nesting_sure and pair.value.endswith("}")):
@@ -114,7 +114,7 @@ def _check_text_beside_brace(problem: Problem) -> Iterator[Finding]:
         _line_text(problem.at)
     ).lstrip().startswith("#"):
         return  # COR019 reports unusual spaces, and comments after unusual characters.
-    if not problem.refused and not text.strip("{ \t"):
+    if not problem.rejects_file and not text.strip("{ \t"):
         return  # corosync 2 accepts `totem {{`.
     shown = "'key: …'" if _has_secret(problem.at) else f"'{problem.at.text}'"
     message = "unexpected text after '{'" if opens else "'}' must be on a line of its own"
@@ -122,13 +122,13 @@ def _check_text_beside_brace(problem: Problem) -> Iterator[Finding]:
         "reads a wrong section name, so the section is lost" if opens else "closes only one section"
     )
     edits = _split_after_opening(problem) if opens else _split_around_closing(problem)
-    applicability = Applicability.SAFE if problem.refused else Applicability.UNSAFE
+    applicability = Applicability.SAFE if problem.rejects_file else Applicability.UNSAFE
     yield Finding(
         f"{message}: {shown}",
         at=problem.at,
-        why=REJECTED if problem.refused else f"corosync 2 {effect}",
-        blocks=Blocks.LOAD if problem.refused else None,
-        severity=None if problem.refused or opens else Severity.WARNING,
+        why=REJECTED if problem.rejects_file else f"corosync 2 {effect}",
+        blocks=Blocks.LOAD if problem.rejects_file else None,
+        severity=None if problem.rejects_file or opens else Severity.WARNING,
         fix=Fix("use separate lines", edits, applicability) if edits else None,
     )
 

@@ -106,13 +106,13 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
             diagnoses[section, key] = _diagnose_key(corosync, section, key)
         diagnosis = diagnoses[section, key]
         if diagnosis:
-            if id(place.around) not in siblings:
-                children = place.around.children
-                siblings[id(place.around)] = {
+            if id(place.parent_section) not in siblings:
+                children = place.parent_section.children
+                siblings[id(place.parent_section)] = {
                     child.key for child in children if isinstance(child, Pair)
                 }
             # The second item of a diagnosis is the key that was probably meant.
-            meant_is_set = diagnosis[1] in siblings[id(place.around)]
+            meant_is_set = diagnosis[1] in siblings[id(place.parent_section)]
             fault = _make_fault(place, pair, *diagnosis, meant_is_set)
             if fault and diagnosis[1] == "bindnetaddr" and corosync.nodes:
                 # The correct key would have no effect either; see NET002.
@@ -135,7 +135,11 @@ def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str 
     if release_remark := describe_supporting_releases(f"{section}.{key}", corosync.target):
         return f"{key} {release_remark}", None
     meant = _COMMON_MISTAKES.get(f"{section}.{key}")
-    homes = [home for home in corosync.schema.elsewhere(key) if _is_likely_misplaced(section, home)]
+    homes = [
+        home
+        for home in corosync.schema.sections_with_option(key)
+        if _is_likely_misplaced(section, home)
+    ]
     if homes and not meant:
         return (
             f"misplaced key '{key}' in section {section}; it belongs in {either(homes[:3])}",

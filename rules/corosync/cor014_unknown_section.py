@@ -104,8 +104,8 @@ def unknown_section(corosync: Corosync) -> Findings:
 def _nested_in_node_finding(place: TreePosition, section: Section) -> Finding:
     later_keys = [
         child.key_span
-        # `place.around` is the enclosing section, and `place.place` the index in it.
-        for child in place.around.children[place.place + 1 :]
+        # `place.place` is the index in the parent section.
+        for child in place.parent_section.children[place.place + 1 :]
         if isinstance(child, Pair)
     ]
     return Finding(

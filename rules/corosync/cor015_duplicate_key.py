@@ -63,17 +63,17 @@ def duplicate_key(corosync: Corosync) -> Findings:
     for place in outline(corosync.document):
         if not is_known_section(corosync.schema, place.path) or not isinstance(place.node, Pair):
             continue
-        if id(place.around) not in broken:
-            broken[id(place.around)] = _is_broken_section(place, nesting_ends_node)
-        if broken[id(place.around)]:
+        if id(place.parent_section) not in broken:
+            broken[id(place.parent_section)] = _is_broken_section(place, nesting_ends_node)
+        if broken[id(place.parent_section)]:
             continue
         key = place.node.key
         # Pasted log lines have colons too; other rules report them.
         if illegal_characters(key) or not (place.path or corosync.schema.option("", key)):
             continue
         if key.strip(":") and f"{place.path}.{key}" not in _REPEATABLE_KEYS:
-            occurrences.setdefault((id(place.around), key), []).append(place.node)
-            paths[id(place.around)] = place.path
+            occurrences.setdefault((id(place.parent_section), key), []).append(place.node)
+            paths[id(place.parent_section)] = place.path
     for (section, key), duplicates in occurrences.items():
         if len(duplicates) > 1:
             first_wins = paths[section] in _FIRST_WINS_SECTIONS and key not in ("subsys", "name")
@@ -87,7 +87,7 @@ def duplicate_key(corosync: Corosync) -> Findings:
 def _is_broken_section(place: TreePosition, nesting_ends_node: bool) -> bool:
     """Returns whether the section holds the keys of two sections, so that repeated keys are no fault of
     their own: it has both sides of a merge conflict (see COR003), or a nested section ends the node."""
-    children = place.around.children
+    children = place.parent_section.children
     if any(isinstance(child, Junk) and child.text.startswith("=======") for child in children):
         return True
     return (

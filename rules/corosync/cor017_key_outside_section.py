@@ -61,7 +61,9 @@ def key_outside_section(corosync: Corosync) -> Findings:
 
 def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
     refused = {
-        name.at.start for name in bad_names(corosync) if name.part == "short" and name.fault.refused
+        name.at.start
+        for name in bad_names(corosync)
+        if name.part == "short" and name.fault.rejects_file
     }
     for pair in corosync.document.root.children:
         if not isinstance(pair, Pair) or illegal_characters(pair.key) or not pair.key.strip(":"):
@@ -71,7 +73,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
         # corosync reads a dotted key such as `totem.cluster_name`, unless it is a number, which has bounds.
         if corosync.schema.option("", key) or (dotted_option and not dotted_option.kind.bounds):
             continue
-        homes = [section for section in corosync.schema.elsewhere(key) if section]
+        homes = [section for section in corosync.schema.sections_with_option(key) if section]
         message = f"{key} is outside any section"
         if homes:
             message += f"; it belongs in {either(homes[:3])}"

@@ -122,8 +122,8 @@ def _check_lines(corosync: CorosyncFile) -> Iterator[LineFault]:
                 too_long("line", length, "bytes", LINE_BUFFER_SIZE - 1) if is_long else nul_message,
                 problem.at,
                 severity=Severity.ERROR,
-                blocks=Blocks.LOAD if problem.refused else None,
-                why=_describe_effect(corosync, problem.refused, is_long),
+                blocks=Blocks.LOAD if problem.rejects_file else None,
+                why=_describe_effect(corosync, problem.rejects_file, is_long),
             )
 
 
@@ -185,14 +185,14 @@ def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
     rejected_names = {
         (bad_name.at.start, bad_name.at.end)
         for bad_name in bad_names(corosync)
-        if bad_name.fault.refused and is_valid_without_look_alikes(bad_name.text)
+        if bad_name.fault.rejects_file and is_valid_without_look_alikes(bad_name.text)
     }
     refused = rejected_values(corosync) if isinstance(corosync, Corosync) else {}
     problems = {problem.at.start: problem for problem in corosync.document.problems}
     rejected_head_lines = {
         problem.at.line
         for problem in problems.values()
-        if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN and problem.refused
+        if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN and problem.rejects_file
     }
 
     def make_part(at: Span, where: str) -> OddText:
@@ -218,7 +218,7 @@ def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
         elif isinstance(item, Junk) and not is_junk(item.text):
             problem = problems.get(item.span.start)
             if problem and problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE:
-                blocks = Blocks.LOAD if problem.refused else None
+                blocks = Blocks.LOAD if problem.rejects_file else None
                 yield OddText(_line_span(item.span), "this line", blocks)
     for problem in corosync.document.problems:
         if problem.kind in (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.TEXT_AROUND_CLOSE):
@@ -230,7 +230,7 @@ def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
                     else _line_span(problem.at)
                 )
                 yield OddText(
-                    at, "the line of this brace", Blocks.LOAD if problem.refused else None
+                    at, "the line of this brace", Blocks.LOAD if problem.rejects_file else None
                 )
 
 

@@ -60,9 +60,8 @@ def missing_totem_version(corosync: Corosync) -> Findings:
             if entry.number is not None
             else None,
         )
-    # `spoiled` has the keys that are in the file, but that corosync could not store. Other rules report
-    # them.
-    if entry or VERSION_PATH in corosync.cmap.spoiled:
+    # Other rules report the keys that are in the file, but that corosync could not store.
+    if entry or VERSION_PATH in corosync.cmap.unstored_paths:
         return
     # `absent` is also false if a malformed line has the key. Since 3.0, corosync rejects the file for that
     # line, which COR003 reports.

@@ -191,7 +191,7 @@ def _detected_duplicates(corosync: Corosync, ids: dict[int, int | None]) -> Iter
 
 
 def _is_compared(corosync: Corosync, earlier: NodelistNode) -> bool:
-    """Returns whether corosync compares the ids of later nodes with the id of `other`."""
+    """Returns whether corosync compares the ids of later nodes with the id of `earlier`."""
     if corosync.target.before("3.0"):
         return 0 in earlier.addresses
     # 3.0 compares with configured ids only; later releases also with generated ones.

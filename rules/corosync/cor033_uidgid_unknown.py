@@ -125,8 +125,8 @@ def _check_uidgid_file(document: Document) -> Iterator[Finding | Unchecked]:
         yield Finding(
             f"syntax error in a uidgid.d file: {problem.kind.value}",
             at=problem.at,
-            why="corosync does not start" if problem.refused else "corosync ignores the line",
-            blocks=Blocks.LOAD if problem.refused else None,
+            why="corosync does not start" if problem.rejects_file else "corosync ignores the line",
+            blocks=Blocks.LOAD if problem.rejects_file else None,
         )
     for place in outline(document):
         item = place.node

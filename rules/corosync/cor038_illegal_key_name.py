@@ -73,7 +73,7 @@ def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     reported: set[int] = set()
     broken = broken_head_lines(corosync.document)
     for bad_name in bad_names(corosync):
-        pair, refused = bad_name.fault.pair, bad_name.fault.refused
+        pair, refused = bad_name.fault.pair, bad_name.fault.rejects_file
         assert pair is not None
         reported.add(pair.start)
         if bad_name.part == "short" or is_valid_without_look_alikes(bad_name.text):

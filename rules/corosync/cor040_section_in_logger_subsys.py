@@ -65,10 +65,10 @@ def section_in_logger_subsys(corosync: Corosync) -> Findings:
         return  # These releases treat it as an unknown section, which COR014 reports.
     for place in outline(corosync.document):
         if place.path in _LOGGER_SECTIONS and isinstance(place.node, Section):
-            outer_head = place.around.head_span
-            crashes = _crashes(place.around)
+            outer_head = place.parent_section.head_span
+            crashes = _crashes(place.parent_section)
             yield Finding(
-                f"nested section '{place.node.name_span.text}' in {place.around.name}",
+                f"nested section '{place.node.name_span.text}' in {place.parent_section.name}",
                 at=place.node.head_span,
                 notes=(Note(outer_head, "this section cannot contain others"),),
                 why="corosync crashes while reading the file"

@@ -54,5 +54,5 @@ from hadoctor.rule import Findings, rule
 
 @rule("COR270", severity=Severity.ERROR)
 def placeholder_left(_file: CorosyncFile | Unknown, template: Template | Unknown) -> Findings:
-    if isinstance(template, Template) and template.answer:
-        yield template.answer
+    if isinstance(template, Template) and template.placeholder_finding:
+        yield template.placeholder_finding

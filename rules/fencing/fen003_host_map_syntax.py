@@ -104,7 +104,7 @@ def _check_host_map(device: FenceDevice) -> Findings:
         yield _line_break_finding(device, setting, meant)
         return
     empty = [entry.node for entry in device.map.entries if not entry.port]
-    ignored = [word for word in device.map.lost if not LINE_BREAK.fullmatch(word)]
+    ignored = [word for word in device.map.ignored_words if not LINE_BREAK.fullmatch(word)]
     wrong = (*ignored, *(f"{node}:" for node in empty))
     if wrong:
         yield Finding(

@@ -56,7 +56,7 @@ from hadoctor.thing import node
 def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     devices = fence_devices(pacemaker)
-    if not nodes.complete or pacemaker.fencing is not True or not devices:
+    if not nodes.knows_all_nodes or pacemaker.fencing is not True or not devices:
         return
     if watchdog_timeout(pacemaker) is not None:
         return
@@ -67,7 +67,7 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
             return
         covered |= device.targets
     # FEN010 reports the nodes that a device lists under a wrong name.
-    misnamed = {nodes.near(name) for name in covered if not nodes.has(name)}
+    misnamed = {nodes.similar_name(name) for name in covered if not nodes.has(name)}
     # The only node of a cluster needs no fence device.
     to_fence = {key: name for key, name in nodes.members.items() if len(nodes.members) > 1}
     to_fence.update(nodes.connected)

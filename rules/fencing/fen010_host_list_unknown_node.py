@@ -52,7 +52,7 @@ from hadoctor.thing import node, resources
 @rule("FEN010", severity=Severity.WARNING, may_cause=Condition.FENCING_BROKEN)
 def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
-    if not nodes.complete:
+    if not nodes.knows_all_nodes:
         return
     devices = fence_devices(pacemaker)
     all_targets = {name for device in devices for name in device.targets or ()}
@@ -76,7 +76,7 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             if not unknown:
                 continue
             reported.update(unknown)
-            similar_name = nodes.near(unknown[0])
+            similar_name = nodes.similar_name(unknown[0])
             uncovered = similar_name is not None and similar_name.lower() not in all_targets
             yield Finding(
                 f"{parameter} of '{device.id}': unknown node{'s' if unknown[1:] else ''}"
@@ -86,7 +86,7 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
                 if uncovered
                 else "this entry has no effect",
                 severity=Severity.ERROR if uncovered else Severity.INFO,
-                fix=_rename_fix(setting, {name: nodes.near(name) for name in unknown})
+                fix=_rename_fix(setting, {name: nodes.similar_name(name) for name in unknown})
                 if uncovered
                 else None,
                 about=(*resources(device.id), *((node(similar_name),) if similar_name else ())),

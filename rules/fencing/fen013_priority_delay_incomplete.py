@@ -49,7 +49,7 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
     setting = priority_delay(pacemaker)
     if setting is None or not pacemaker.whole or pacemaker.properties.depends(setting.name):
         return
-    if any(service.meta_depends("priority") for service in pacemaker.services):
+    if any(service.meta_depends_on_rule("priority") for service in pacemaker.services):
         return
     priorities = {
         values.score((priority.value if (priority := service.meta("priority")) else None) or "0")

@@ -65,12 +65,12 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
         target = level.get("target")
         if (
             target
-            and nodes.complete
+            and nodes.knows_all_nodes
             and not nodes.has(target)
             and ("target", target) not in reported
         ):
             reported.add(("target", target))
-            meant = nodes.near(target)
+            meant = nodes.similar_name(target)
             yield Finding(
                 f"fencing level for unknown node '{target}'{did_you_mean(meant)}",
                 level.place("target"),

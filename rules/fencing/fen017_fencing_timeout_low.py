@@ -64,7 +64,7 @@ from hadoctor.rule import Findings, rule
 def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Findings:
     if pacemaker.fencing is not True:
         return
-    first_disk = None if isinstance(disks, Unknown) else disks.first
+    first_disk = None if isinstance(disks, Unknown) else disks.first_readable
     if first_disk is not None and first_disk.msgwait:
         yield from _check_msgwait(pacemaker, first_disk)
     timeout = fencing_timeout(pacemaker)
@@ -93,8 +93,12 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
     if pacemaker.target.since("3.0"):
         return
     for device in fence_devices(pacemaker):
-        # `own` means that the device has a timeout of its own. `delay[1]` is the delay in milliseconds.
-        delay = None if effective_timeout(pacemaker, device).own else _longest_delay(device)
+        # `delay[1]` is the delay in milliseconds.
+        delay = (
+            None
+            if effective_timeout(pacemaker, device).is_device_parameter
+            else _longest_delay(device)
+        )
         if delay is not None and delay[1] >= timeout_ms:
             yield Finding(
                 f"{state}, but '{device.id}' waits up to {delay[1] // 1000}s before it fences",

@@ -54,7 +54,7 @@ def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     nodes = NodeNames(pacemaker, conf)
     has_qdevice = conf is not None and conf.votes.counted and conf.votes.device
     odd_count = len(nodes.members) >= 3 and len(nodes.members) % 2 == 1
-    if not nodes.complete or not (odd_count or has_qdevice):
+    if not nodes.knows_all_nodes or not (odd_count or has_qdevice):
         return
     settings = [
         device.delay

@@ -78,7 +78,7 @@ def sbd_delay_exceeds_deadtime(
     setting = pacemaker.property("dc-deadtime")
     deadtime_ms = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
     deadtime = deadtime_ms // 1000 if deadtime_ms else DEFAULT_DEADTIME
-    disk = None if isinstance(disks, Unknown) else disks.first
+    disk = None if isinstance(disks, Unknown) else disks.first_readable
     wait = sbd.sbd.delay(disk.msgwait if disk else None)
     if (USUAL_MSGWAIT if wait is None else wait) > deadtime:
         duration = f"{wait} s" if wait else f"msgwait (usually {USUAL_MSGWAIT} s or more)"

@@ -55,7 +55,9 @@ def find_blocked_discovery(
     blocked: dict[Direction, list[tuple[FirewallRule, str]]] = {}
     for link in corosync.links:
         for connection in link_connections(link, host):
-            if connection.own.family != 6 or not same_network(connection.own, connection.peer):
+            if connection.local_address.family != 6 or not same_network(
+                connection.local_address, connection.peer
+            ):
                 continue
             packets = tuple(_discovery_packets(connection))
             for direction in Direction:
@@ -75,5 +77,5 @@ def _discovery_packets(connection: PeerConnection) -> Iterator[Packet]:
     """Yields the solicitations and advertisements between this host and one peer, in both directions."""
     for packet in packet_pair(connection, NEIGHBOUR_DISCOVERY, _SOLICITATION, _SOLICITATION, ""):
         group = Literal(6, _SOLICITED_NODE_PREFIX | packet.destination.value & 0xFFFFFF)
-        yield packet._replace(destination=group, cast=DestinationKind.MULTICAST)
+        yield packet._replace(destination=group, destination_kind=DestinationKind.MULTICAST)
     yield from packet_pair(connection, NEIGHBOUR_DISCOVERY, _ADVERTISEMENT, _ADVERTISEMENT, "")

@@ -38,9 +38,9 @@ class NearMiss(NamedTuple):
 
     standing: Passage
     """What happens to the cluster's packets: they are blocked, or allowed only as replies."""
-    wanted: str
+    cluster_port: str
     """The protocol and port that the cluster uses, such as `udp/5407`."""
-    opened: str
+    accepted_port: str
     """The protocol and port that the rule accepts, such as `udp/5405`."""
     same_protocol: bool
     """True if the rule has the wrong port; False if it has the wrong protocol."""
@@ -52,7 +52,7 @@ def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterat
     incoming = [
         packet
         for packet in packets(corosync, host)
-        if packet.direction is Direction.IN and packet.cast is DestinationKind.UNICAST
+        if packet.direction is Direction.IN and packet.destination_kind is DestinationKind.UNICAST
     ]
     port_numbers = tuple(
         dict.fromkeys((*(packet.destination_port.low for packet in incoming), *USUAL_PORTS))

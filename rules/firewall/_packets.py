@@ -68,6 +68,6 @@ def _iter_affected_things(obstacle: FirewallObstacle) -> Iterator[Thing]:
 
 def near_miss_things(miss: NearMiss, corosync: Corosync) -> tuple[Thing, ...]:
     """Returns the port and the links whose packets the rule should have accepted."""
-    protocol, _, number = miss.wanted.partition("/")
+    protocol, _, number = miss.cluster_port.partition("/")
     link_numbers = (link.number for link in corosync.links if str(link.port) == number)
     return port(protocol, int(number)), *links(*link_numbers)

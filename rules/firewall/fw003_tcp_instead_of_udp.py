@@ -74,7 +74,7 @@ def tcp_instead_of_udp(corosync: Corosync, crossing: FirewallContext) -> Finding
     for miss in find_near_misses(crossing.rules, corosync, host):
         if not miss.same_protocol:
             yield Finding(
-                f"a rule accepts {miss.opened}, but the cluster uses {miss.wanted}",
+                f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
                 severity=None if miss.standing is Passage.BLOCKED else Severity.WARNING,

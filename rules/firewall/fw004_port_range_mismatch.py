@@ -76,7 +76,7 @@ def port_range_mismatch(corosync: Corosync, crossing: FirewallContext) -> Findin
     for miss in find_near_misses(crossing.rules, corosync, host):
         if miss.same_protocol:
             yield Finding(
-                f"a rule accepts {miss.opened}, but the cluster uses {miss.wanted}",
+                f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
                 severity=None if miss.standing is Passage.BLOCKED else Severity.WARNING,

@@ -58,7 +58,7 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
     may_cause=BAD_PATH_EFFECTS,
 )
 def path_slow(measured: MeasuredPaths) -> Findings:
-    for bad, good in measured.by_link(measured.slow):
+    for bad, good in measured.by_link(measured.is_slow):
         worst = max(bad, key=lambda ping: ping.round_trip)
         limit, why = _describe_limit(measured, worst)
         fatal = measured.too_slow(worst)

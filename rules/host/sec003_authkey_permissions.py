@@ -45,7 +45,7 @@ from hadoctor.rule import Findings, rule
 @rule("SEC003", severity=Severity.ERROR)
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
-    at = evidence(sh("ls -l -- {}", state.path), state.listed)
+    at = evidence(sh("ls -l -- {}", state.path), state.ls_line)
     fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
     access = _describe_access(state)
     if access:
@@ -71,7 +71,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"
             f" {folder.owner}:{folder.group}",
-            at=evidence(sh("ls -ld -- {}", folder.path), folder.listed),
+            at=evidence(sh("ls -ld -- {}", folder.path), folder.ls_line),
             why="with a key of their own they can impersonate a node",
             fix=guided(sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path)),
         )

@@ -64,7 +64,7 @@ MIN_KEY_BYTES, MAX_KEY_BYTES = 128, 4096
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file
-    at = evidence(sh("ls -l -- {}", state.path), state.listed)
+    at = evidence(sh("ls -l -- {}", state.path), state.ls_line)
     if state.size < MIN_KEY_BYTES:
         yield Finding(
             f"{state.path} has only {state.size} bytes; corosync requires {MIN_KEY_BYTES}",

@@ -58,7 +58,7 @@ def authkey_low_entropy(key: Authkey) -> Findings:
     yield Finding(
         f"{key.file.path} is not random: it has only {key.distinct} different"
         f" {'characters' if key.text else 'bytes'}",
-        at=evidence(sh("ls -l -- {}", key.file.path), key.file.listed),
+        at=evidence(sh("ls -l -- {}", key.file.path), key.file.ls_line),
         why="anyone who guesses the key can impersonate a cluster node",
         fix=guided("create a key with corosync-keygen, and copy it to all nodes at the same time"),
     )

@@ -52,7 +52,7 @@ def config_writable(files: ClusterFiles) -> Findings:
         if writer and state.kind in ("file", "folder"):
             yield Finding(
                 f"{writer} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
-                at=evidence(sh("ls -ld -- {}", state.path), state.listed),
+                at=evidence(sh("ls -ld -- {}", state.path), state.ls_line),
                 why="the daemons that read it run as root",
                 fix=guided(sh("chown root:root -- {0}; chmod go-w -- {0}", state.path))
                 if not state.path.startswith(SHARED_FOLDERS)

@@ -124,7 +124,9 @@ def config_differs(fleet: Fleet) -> Findings:
             if isinstance(item, Unchecked):
                 yield item
             else:
-                by_files.setdefault((item[0].mine.file, item[0].other.file), []).append(item)
+                by_files.setdefault((item[0].value.file, item[0].majority_value.file), []).append(
+                    item
+                )
         for file_groups in by_files.values():
             decisive, *minor = sorted(file_groups, key=_priority)
             # The text report shows only the decisive difference, so its finding also mentions the minor
@@ -143,7 +145,9 @@ def config_differs(fleet: Fleet) -> Findings:
 def _swap_files(group: DifferenceGroup) -> DifferenceGroup:
     """Returns the differences as seen from the other file."""
     return [
-        diff._replace(mine=diff.other, other=diff.mine, at=diff.other_at, other_at=diff.at)
+        diff._replace(
+            value=diff.majority_value, majority_value=diff.value, at=diff.other_at, other_at=diff.at
+        )
         for diff in group
     ]
 
@@ -177,8 +181,8 @@ def _priority(group: DifferenceGroup) -> int:
 
 def _derived_multicast_addresses(diff: SettingDifference) -> list[str]:
     """Returns the multicast addresses of both files if they differ because the cluster names do."""
-    firsts = (next(multicast_groups(side.file), None) for side in (diff.mine, diff.other))
-    derived = [str(first.what) for first in firsts if first and first.derived]
+    firsts = (next(multicast_groups(side.file), None) for side in (diff.value, diff.majority_value))
+    derived = [str(first.address) for first in firsts if first and first.derived]
     return derived if diff.option == CLUSTER_NAME_OPTION and len(set(derived)) == 2 else []
 
 
@@ -205,7 +209,7 @@ def _difference_finding(group: DifferenceGroup, others: list[DifferenceGroup]) -
 def _short_note(diff: SettingDifference) -> str:
     if not diff.option or diff.option == SECRET_OPTION:
         return "this differs too"
-    return f"{diff.option.rpartition('.')[2]} {_describe_value(diff, diff.other)} in the other file"
+    return f"{diff.option.rpartition('.')[2]} {_describe_value(diff, diff.majority_value)} in the other file"
 
 
 def _list_other_options(others: list[DifferenceGroup]) -> str:
@@ -224,22 +228,25 @@ def _group_differences(cluster: Cluster) -> Iterator[list[SettingDifference] | U
             )
             break
         # Without an option, a whole node differs. Such differences are grouped by which file has the node.
-        kind = diff.option or bool(diff.mine.value)
-        grouped.setdefault((kind, diff.mine.file, diff.other.file), []).append(diff)
+        kind = diff.option or bool(diff.value.value)
+        grouped.setdefault((kind, diff.value.file, diff.majority_value.file), []).append(diff)
     yield from grouped.values()
 
 
 def _format_message(diff: SettingDifference, more: int) -> str:
-    other = diff.other.file.source.name
-    if diff.option == SECRET_OPTION and diff.mine.entry and diff.other.entry:
+    other = diff.majority_value.file.source.name
+    if diff.option == SECRET_OPTION and diff.value.entry and diff.majority_value.entry:
         return f"{SECRET_OPTION} differs from '{other}' of the same cluster"
     node = f"node '{diff.node}'" + (f" (and {more} more)" if more else "")
     if not diff.option:
-        in_this = "is in the nodelist" if diff.mine.value else "is missing in the nodelist"
-        in_other = "not in" if diff.mine.value else "is in"
+        in_this = "is in the nodelist" if diff.value.value else "is missing in the nodelist"
+        in_other = "not in" if diff.value.value else "is in"
         return f"{node} {in_this}, but {in_other} '{other}' of the same cluster"
     subject = f"{diff.option} of {node}" if diff.node else diff.option
-    in_this, in_other = _describe_value(diff, diff.mine), _describe_value(diff, diff.other)
+    in_this, in_other = (
+        _describe_value(diff, diff.value),
+        _describe_value(diff, diff.majority_value),
+    )
     return f"{subject} {in_this}, but {in_other} in '{other}' of the same cluster"
 
 

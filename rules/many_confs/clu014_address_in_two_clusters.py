@@ -100,28 +100,28 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
     )
     pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
     for clash in find_clashes(claims, by_port=False):
-        # `mine` is the use of the address in `cluster`, and `other` its use in `owner`, the cluster that
-        # had it first.
-        pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.mine.what, clash)
+        pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.claim.address, clash)
     for (cluster, owner), by_address in pairs.items():
         first, *more = by_address.values()
         same_port = [
-            clash for clash in by_address.values() if set(clash.mine.ports) & set(clash.other.ports)
+            clash
+            for clash in by_address.values()
+            if set(clash.claim.ports) & set(clash.owner_claim.ports)
         ]
         # Separate networks can use the same private address, so other cases are only warnings.
         certain = cluster.hosts == owner.hosts or any(
-            is_globally_unique(clash.mine.what) for clash in same_port
+            is_globally_unique(clash.claim.address) for clash in same_port
         )
         others = f" and {len(more)} more" if more else ""
         yield Finding(
-            f"'{first.mine.what}'{others} of {cluster.label} is also a node of {owner.label}",
-            at=first.mine.at,
+            f"'{first.claim.address}'{others} of {cluster.label} is also a node of {owner.label}",
+            at=first.claim.at,
             notes=tuple(
                 note
                 for clash in [first, *more][:MAX_SHOWN_ADDRESSES]
                 for note in (
-                    Note(clash.other.at, owner.label),
-                    *((Note(clash.mine.at, "the same here"),) if clash is not first else ()),
+                    Note(clash.owner_claim.at, owner.label),
+                    *((Note(clash.claim.at, "the same here"),) if clash is not first else ()),
                 )
             ),
             why="a host belongs to only one cluster",

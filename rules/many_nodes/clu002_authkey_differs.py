@@ -149,4 +149,4 @@ def _format_message(groups: tuple[ValueGroup, ...]) -> str:
 def _key_evidence(peer: Peer) -> Span:
     key = peer.get(Authkey)
     assert not isinstance(key, Unknown)
-    return peer.evidence(key.file.path, key.file.listed)
+    return peer.evidence(key.file.path, key.file.ls_line)

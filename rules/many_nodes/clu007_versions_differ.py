@@ -59,7 +59,7 @@ DAEMONS = ("corosync", "pacemaker")
     advice="upgrade the older nodes, one at a time",
 )
 def versions_differ(peers: Peers) -> Findings:
-    yield from peers.silent(Identity)
+    yield from peers.unchecked_without(Identity)
     hosts = peers.each(Identity)
     releases = {peer: _installed_releases(host) for peer, host in hosts}
     for name in dict.fromkeys(name for installed in releases.values() for name in installed):

@@ -61,7 +61,7 @@ def agent_missing_on_node(peers: Peers) -> Findings:
         if service.agent and service.agent.class_ == "systemd"
     ]
     if services:
-        yield from peers.silent(UnitFiles)
+        yield from peers.unchecked_without(UnitFiles)
     known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer, _ in known}
     for resource in services:

@@ -87,7 +87,7 @@ FIX = guided("write the same lines into the hosts file of all nodes")
     clues=Condition.NAMES_CONFLICT,
 )
 def hosts_differ(peers: Peers) -> Findings:
-    yield from peers.silent(Names)
+    yield from peers.unchecked_without(Names)
     members = [member for peer in peers.members for member in peer.corosync.members]
     used = {member.address.text: member for member in members if isinstance(member.address, Name)}
     node_names = [

@@ -58,7 +58,7 @@ FIX = guided("give the interfaces and the switch between them one MTU")
 
 @rule("CLU012", severity=Severity.WARNING, layer="network", causes=Condition.LARGE_PACKETS_LOST)
 def mtu_differs(peers: Peers) -> Findings:
-    yield from peers.silent(Interfaces)
+    yield from peers.unchecked_without(Interfaces)
     by_link: dict[int, dict[Peer, Interface]] = {}
     for peer in peers.members:
         for link, interface in peer.interfaces():

@@ -137,7 +137,8 @@ def _has_local_address(corosync: Corosync, interfaces: Interfaces) -> bool:
     entries = [node.keys[key] for node in corosync.nodes for key in keys if key in node.keys]
     is_version_2 = corosync.target.before("3.0")
     return any(
-        interfaces.own(parse(entry.text)) and (not is_version_2 or corosync.usable(entry.text))
+        interfaces.own(parse(entry.text))
+        and (not is_version_2 or corosync.can_use_address(entry.text))
         for entry in entries
     )
 
@@ -151,7 +152,7 @@ def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Fin
         for address in interfaces.addresses
         if interfaces.own(address.literal) and not address.literal.link_local
     ]
-    if not local_addresses or not parsed or interfaces.bound(corosync) != {}:
+    if not local_addresses or not parsed or interfaces.bindnetaddr_entries(corosync) != {}:
         return None  # corosync 2 may still find itself by a bindnetaddr.
     if any(
         not isinstance(address, Literal) or address.loopback or interfaces.own(address)

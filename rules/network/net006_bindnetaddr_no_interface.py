@@ -69,7 +69,7 @@ from hadoctor.rule import Condition, Findings, rule
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     known = isinstance(interfaces, Interfaces)
     # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
-    bound = interfaces.bound(corosync) if isinstance(interfaces, Interfaces) else None
+    bound = interfaces.bindnetaddr_entries(corosync) if isinstance(interfaces, Interfaces) else None
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None

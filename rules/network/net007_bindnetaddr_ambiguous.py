@@ -64,7 +64,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("NET007", severity=Severity.WARNING)
 def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Findings:
-    for _, entry in sorted((interfaces.bound(corosync) or {}).items()):
+    for _, entry in sorted((interfaces.bindnetaddr_entries(corosync) or {}).items()):
         bind = parse(entry.text)
         if not isinstance(bind, Literal) or bind.family not in corosync.families:
             continue

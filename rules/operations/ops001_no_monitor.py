@@ -84,7 +84,7 @@ def _is_unmonitored(pacemaker: Pacemaker, resource: Resource) -> bool:
         resource.agent is not None
         and not any(_may_recur(pacemaker, operation) for operation in resource.operations)
         and values.boolean(setting_text(resource.meta("is-managed")) or "true") is True
-        and resource.traits.monitor == "needed"
+        and resource.agent_traits.monitor == "needed"
     )
 
 

@@ -59,8 +59,10 @@ def stop_timeout_short(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
-        worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
-        timeout, needed = worst.allowed, worst.need
+        worst = max(
+            shorts, key=lambda short: short.needed_milliseconds / max(short.allowed.milliseconds, 1)
+        )
+        timeout, needed = worst.allowed, worst.needed_milliseconds
 
         # The stop is far too short if the operation itself sets less than half of what the agent advises.
         far_too_short = (
@@ -70,19 +72,24 @@ def stop_timeout_short(pacemaker: EachResource) -> Findings:
         # op_defaults of its cluster. The finding is then only an info.
         lower_severity = (
             Severity.WARNING
-            if timeout.written or is_complete_configuration(pacemaker)
+            if timeout.configured_text or is_complete_configuration(pacemaker)
             else Severity.INFO
         )
-        if timeout.resource.facts is not None and timeout.resource.facts.is_presumed_copy:
+        if (
+            timeout.resource.agent_metadata is not None
+            and timeout.resource.agent_metadata.is_presumed_copy
+        ):
             far_too_short = False  # The agent is only presumed to be a copy of a known one.
-        edits = set_timeouts((short.allowed, format_milliseconds(short.need)) for short in shorts)
+        edits = set_timeouts(
+            (short.allowed, format_milliseconds(short.needed_milliseconds)) for short in shorts
+        )
         yield Finding(
             describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
                 Note(
                     short.allowed.at,
-                    f"'{short.allowed.resource.id}': {format_milliseconds(short.need)}",
+                    f"'{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
                 for short in shorts
                 if short is not worst and short.allowed.at != timeout.at
@@ -109,7 +116,7 @@ def _stop_timeouts(pacemaker: Pacemaker) -> Iterator[ActionTimeout]:
     Skips default timeouts if the old `default-action-timeout` is set, because an upgrade turns that
     property into the missing operation default."""
     has_old_default = "default-action-timeout" in pacemaker.properties
-    for timeout in pacemaker.once(TimeoutCache).of_services:
+    for timeout in pacemaker.cached(TimeoutCache).of_services:
         if timeout.action == "stop" and not (has_old_default and timeout.source == "default"):
             yield timeout
 
@@ -120,7 +127,7 @@ def _short_timeouts(pacemaker: Pacemaker) -> Iterator[ShortTimeout]:
         if agent is None:
             continue
         is_unit = agent.class_ in UNIT_CLASSES
-        needed = SYSTEMD_TIMEOUT if is_unit else timeout.advised
+        needed = SYSTEMD_TIMEOUT if is_unit else timeout.advised_milliseconds
         if needed is not None and timeout.milliseconds < needed:
             yield ShortTimeout(timeout, needed, is_unit)
 
@@ -131,7 +138,7 @@ def _stops_without_advice(pacemaker: Pacemaker) -> list[ActionTimeout]:
         timeout
         for timeout in _stop_timeouts(pacemaker)
         if timeout.source == "default"
-        and timeout.advised is None
+        and timeout.advised_milliseconds is None
         and timeout.resource.agent is not None
         and timeout.resource.agent.class_ not in UNIT_CLASSES
     ]

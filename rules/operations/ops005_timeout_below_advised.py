@@ -50,19 +50,23 @@ def timeout_below_advised(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
-        worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
-        timeout, needed = worst.allowed, worst.need
+        worst = max(
+            shorts, key=lambda short: short.needed_milliseconds / max(short.allowed.milliseconds, 1)
+        )
+        timeout, needed = worst.allowed, worst.needed_milliseconds
 
-        edits = set_timeouts((short.allowed, format_milliseconds(short.need)) for short in shorts)
+        edits = set_timeouts(
+            (short.allowed, format_milliseconds(short.needed_milliseconds)) for short in shorts
+        )
         # A timeout is far too short if it is configured, and less than half of what the agent advises.
-        far_too_short = timeout.written is not None and timeout.milliseconds * 2 < needed
+        far_too_short = timeout.configured_text is not None and timeout.milliseconds * 2 < needed
         yield Finding(
             describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
                 Note(
                     short.allowed.at,
-                    f"{short.allowed.action} of '{short.allowed.resource.id}': {format_milliseconds(short.need)}",
+                    f"{short.allowed.action} of '{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
                 for short in shorts
                 if short is not worst and short.allowed.at != timeout.at
@@ -75,8 +79,11 @@ def timeout_below_advised(pacemaker: EachResource) -> Findings:
 
 def _short_timeouts(pacemaker: Pacemaker) -> Iterator[ShortTimeout]:
     """Yields the timeouts that are shorter than the agent advises. Skips stop, which OPS002 checks."""
-    for timeout in pacemaker.once(TimeoutCache).of_services:
+    for timeout in pacemaker.cached(TimeoutCache).of_services:
         if timeout.action in ("stop", "meta-data", "validate-all", "status"):
             continue
-        if timeout.advised is not None and timeout.milliseconds < timeout.advised:
-            yield ShortTimeout(timeout, timeout.advised)
+        if (
+            timeout.advised_milliseconds is not None
+            and timeout.milliseconds < timeout.advised_milliseconds
+        ):
+            yield ShortTimeout(timeout, timeout.advised_milliseconds)

@@ -80,7 +80,7 @@ def operation_shape(pacemaker: EachResource) -> Findings:
     by_mistake: dict[Mistake, list[tuple[Resource, ConfiguredOperation]]] = {}
     for resource in pacemaker.primitives:
         for operation in resource.operations:
-            if id(operation.element) not in seen and not operation.added:
+            if id(operation.element) not in seen and not operation.is_added_by_shell:
                 seen.add(id(operation.element))
                 for mistake in _find_mistakes(pacemaker, resource, operation):
                     by_mistake.setdefault(mistake, []).append((resource, operation))

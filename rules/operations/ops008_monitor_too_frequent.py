@@ -48,7 +48,7 @@ def monitor_too_frequent(pacemaker: EachResource) -> Findings:
         for operation, interval_ms in recurring_monitors(pacemaker, resource):
             if (
                 interval_ms < SHORT_INTERVAL
-                and not operation.added
+                and not operation.is_added_by_shell
                 and id(operation.element) not in seen
             ):
                 seen.add(id(operation.element))

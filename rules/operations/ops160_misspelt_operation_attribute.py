@@ -61,7 +61,7 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
                     pacemaker.notation != "crm" or "op_params" in operation.element.whole.text
                 )
                 existing = operation.element.attributes.get(meant)
-                if in_explicit_list or (existing is not None and existing.written):
+                if in_explicit_list or (existing is not None and existing.is_in_text):
                     unfixable.add(setting)
     for (name, meant), owners in misspelt.items():
         first_setting, *others = owners
@@ -80,7 +80,7 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
 def _suggest_attribute(pacemaker: Pacemaker, resource: Resource, name: str) -> str | None:
     """Returns the operation attribute that `name` is probably a misspelling of, or None."""
     if options.rows_of_all_releases(Place.OPERATION, name) or (
-        resource.facts and accepts_parameter(resource.facts, name)
+        resource.agent_metadata and accepts_parameter(resource.agent_metadata, name)
     ):
         return None
     plain_name = name.lower().replace("_", "-")

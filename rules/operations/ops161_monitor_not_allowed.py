@@ -40,12 +40,12 @@ from hadoctor.rule import Findings, rule
 @rule("OPS161", severity=Severity.WARNING)
 def monitor_not_allowed(pacemaker: EachResource) -> Findings:
     for service in pacemaker.services:
-        if service.facts is None or service.traits.monitor != "forbidden":
+        if service.agent_metadata is None or service.agent_traits.monitor != "forbidden":
             continue
         for operation, _ in recurring_monitors(pacemaker, service):
             if operation.get("on-fail") != "ignore":
                 yield Finding(
-                    f"'{service.id}' has a recurring monitor, but {service.facts.label} must not have one",
+                    f"'{service.id}' has a recurring monitor, but {service.agent_metadata.label} must not have one",
                     operation.span,
                     why="if it fails, the cluster also restarts the resources after it in the group",
                     fix=fix(

@@ -57,7 +57,9 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
     provider = corosync.entry("quorum.provider")
     if provider is None:
         # If the key is misplaced or misspelt, another rule reports that.
-        elsewhere = any(entry.pair.key.endswith("provider") for entry in corosync.cmap.stored)
+        elsewhere = any(
+            entry.pair.key.endswith("provider") for entry in corosync.cmap.stored_entries
+        )
         if corosync.sections("totem") and corosync.absent("quorum.provider") and not elsewhere:
             # Without a nodelist, votequorum would have no votes to count (QUO020).
             edits = (

@@ -38,7 +38,7 @@ def find_vip_fault(
         names |= {
             alias: interface.name
             for interface in interfaces.interfaces
-            for alias in interface.others
+            for alias in interface.altnames
         }
     if nic and nic not in names:
         return VipFault(f"this node has no interface '{nic}'", ", ".join(names.values()))

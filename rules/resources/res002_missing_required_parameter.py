@@ -51,18 +51,18 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
         return  # A part of a statement that could not be parsed may set the parameter.
     for resource in pacemaker.services:
         agent = resource.agent
-        if agent is None or resource.facts is None:
+        if agent is None or resource.agent_metadata is None:
             continue
-        if agent_history.is_modified_copy(resource.facts, resource.own_params.names()):
+        if agent_history.is_modified_copy(resource.agent_metadata, resource.own_params.names()):
             continue
         needed = agent_history.required_parameters(agent.class_, agent.provider or "", agent.type)
         missing = [name for name in needed if not _has_parameter(resource, agent.type, name)]
         if missing and not any(has_dangling_reference(holder) for holder in resource.lineage):
             yield Finding(
-                f"'{resource.id}': {resource.facts.label} requires {quoted(missing, len(missing))}",
+                f"'{resource.id}': {resource.agent_metadata.label} requires {quoted(missing, len(missing))}",
                 resource.agent_at,
                 why=AGENT_ERROR,
-                severity=Severity.WARNING if resource.facts.is_presumed_copy else None,
+                severity=Severity.WARNING if resource.agent_metadata.is_presumed_copy else None,
                 fix=fix("add " + " ".join(f"{name}=…" for name in missing)),
                 about=resources(resource.id),
             )

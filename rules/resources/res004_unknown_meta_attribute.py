@@ -91,7 +91,7 @@ def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
         if (
             own_setting is None
             or not values.boolean(setting_text(own_setting))
-            or top.meta_depends(TOP_LEVEL_ONLY)
+            or top.meta_depends_on_rule(TOP_LEVEL_ONLY)
         ):
             continue
         if not values.boolean(setting_text(top.meta(TOP_LEVEL_ONLY))):

@@ -66,7 +66,7 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
         if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
             duration = format_milliseconds(slowest.milliseconds)
             message += f": the {slowest.action} timeout of '{slowest.resource.id}' is {duration}"
-            notes += (Note(slowest.at, "the longest timeout"),) if slowest.written else ()
+            notes += (Note(slowest.at, "the longest timeout"),) if slowest.configured_text else ()
         same_resource = slowest is not None and slowest.resource in expiry.resources
         hour_suffices = slowest is None or slowest.milliseconds < 3_600_000
         edits = (set_value(entry.setting.pair, "value", "1h") for entry in (expiry, *others))
@@ -100,7 +100,7 @@ def _is_from_vendor(expiry: Expiry) -> bool:
 
     If a vendor's tool has written the whole configuration (`Traits.generated`), it also set the value for
     the other resources. Then only the agents of that vendor count."""
-    traits = [resource.traits for resource in expiry.resources]
+    traits = [resource.agent_traits for resource in expiry.resources]
     times = {
         trait.failure_timeout for trait in [trait for trait in traits if trait.generated] or traits
     }

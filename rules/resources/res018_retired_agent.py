@@ -62,7 +62,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             for primitive in pacemaker.primitives
             if primitive.agent and primitive.agent.name == name
         ]
-        is_removed = bool(retired.gone) and pacemaker.target.since(retired.gone)
+        is_removed = bool(retired.removed_in) and pacemaker.target.since(retired.removed_in)
         yield Finding(
             f"'{first.id}': agent {name} no longer exists"
             if is_removed
@@ -70,10 +70,10 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             first.agent_at,
             tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
             why=retired.why,
-            # `gone` is "0" if the removal is not tied to a release of Pacemaker, so the nodes may still
-            # have the agent.
-            severity=Severity.ERROR if is_removed and retired.gone != "0" else None,
-            fix=fix(f"use {retired.instead}") if retired.instead else None,
+            # `removed_in` is "0" if the removal is not tied to a release of Pacemaker, so the nodes may
+            # still have the agent.
+            severity=Severity.ERROR if is_removed and retired.removed_in != "0" else None,
+            fix=fix(f"use {retired.successor}") if retired.successor else None,
             data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),
         )
 
@@ -94,7 +94,7 @@ def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
         successor = removed.replacement_for(name)
         if successor is None:
             continue
-        successor = successor or (RETIRED_AGENTS[name].instead if name in RETIRED_AGENTS else "")
+        successor = successor or (RETIRED_AGENTS[name].successor if name in RETIRED_AGENTS else "")
         first, *others = users = [primitive for agent, primitive in used if agent == name]
         edits = (_switch_to_successor(user, RETIRED_AGENTS.get(name)) for user in users)
         finding = Finding(
@@ -117,4 +117,4 @@ def _switch_to_successor(resource: Resource, retired: RetiredAgent | None) -> Ed
     names = {pair.name for holder in resource.lineage for pair in holder.own_params.all}
     if not retired or not retired.shared or not names <= retired.shared:
         return None
-    return set_value(resource.element, "type", retired.instead.rpartition(":")[2])
+    return set_value(resource.element, "type", retired.successor.rpartition(":")[2])

@@ -203,7 +203,7 @@ def _is_drbd_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
     clone = resource.clone
     if clone is None or not is_agent(resource, DRBD_AGENT):
         return False
-    return setting_text(clone.meta("clone-max")) == "1" or clone not in pacemaker.once(
+    return setting_text(clone.meta("clone-max")) == "1" or clone not in pacemaker.cached(
         _promoted_primaries
     )
 
@@ -212,7 +212,7 @@ def _promoted_primaries(pacemaker: Pacemaker) -> set[Resource]:
     """Returns the resources whose promoted instance another resource is colocated with."""
     return {
         tie.leader.top
-        for tie in pacemaker.once(colocation_pairs)
+        for tie in pacemaker.cached(colocation_pairs)
         if is_promoted(tie.as_leader.role)
     }
 
@@ -245,7 +245,7 @@ def _disabled_monitors(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Configu
             if (
                 operation.name == "monitor"
                 and not operation.enabled
-                and resource.traits.monitor != "forbidden"
+                and resource.agent_traits.monitor != "forbidden"
                 and id(operation.element) not in seen
             ):
                 seen.add(id(operation.element))

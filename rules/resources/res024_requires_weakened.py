@@ -45,7 +45,7 @@ def requires_weakened(pacemaker: Pacemaker) -> Findings:
     fencing, fencing_setting = pacemaker.fencing, pacemaker.fencing_enabled_setting
     for resource in pacemaker.services:
         setting = resource.meta("requires")
-        if setting is None or resource.meta_depends("requires") or id(setting.pair) in seen:
+        if setting is None or resource.meta_depends_on_rule("requires") or id(setting.pair) in seen:
             continue
         value = (setting.value or "").lower()
         repair = fix("remove requires", remove_pair(setting))

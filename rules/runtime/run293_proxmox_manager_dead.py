@@ -50,7 +50,7 @@ def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findin
     if isinstance(quorate, Quorate) and not quorate.value:
         return
     for name, dead in {
-        manager.node: manager for manager in status.managers if manager.dead
+        manager.node: manager for manager in status.managers if manager.is_dead
     }.items():
         waiting = any(
             service.node == name and service.state in ("fence", "recovery")

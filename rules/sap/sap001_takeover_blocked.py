@@ -65,7 +65,7 @@ SCALE_OUT_MARGIN = 30
 @rule("SAP001", severity=Severity.WARNING, covers=Condition.COLOCATION_OUTWEIGHED)
 def takeover_blocked(pacemaker: Pacemaker) -> Findings:
     by_database: dict[Resource, list[tuple[int, ConstraintPair]]] = {}
-    for tie in pacemaker.once(colocation_pairs):
+    for tie in pacemaker.cached(colocation_pairs):
         if tie.score > 0 and is_promoted(tie.as_leader.role) and _has_influence(tie):
             by_database.setdefault(tie.leader.top, []).append(
                 (_promotion_bonus(pacemaker, tie), tie)

@@ -49,7 +49,7 @@ def instance_names_differ(pacemaker: Pacemaker) -> Findings:
     by_resource = {instance.resource: instance for instance in sap_instances(pacemaker)}
     for instance in by_resource.values():
         yield from _check_parameters(instance)
-    for group in pacemaker.top:
+    for group in pacemaker.top_level_resources:
         in_group = {
             setting_text(by_resource[child].name): by_resource[child]
             for child in group.children

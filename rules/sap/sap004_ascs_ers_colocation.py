@@ -55,7 +55,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
         pair_text = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
         colocation_fix = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
-        ties = ties_between(pacemaker.once(colocation_pairs), ascs, ers)
+        ties = ties_between(pacemaker.cached(colocation_pairs), ascs, ers)
         if ascs.top is ers.top:
             yield Finding(
                 f"{pair_text} are in the same group",

@@ -62,7 +62,7 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 )
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.
-    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.known:
+    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.has_valid_names:
         return
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)
     if not all(corosync.entry(f"totem.{key}") or corosync.absent(f"totem.{key}") for key in KEYS):

@@ -54,7 +54,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("SEC002", severity=Severity.WARNING, deliberate=True)
 def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Findings:
-    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.known:
+    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.has_valid_names:
         return
     if isinstance(authkey, Unknown):
         if authkey.kind is not Missing.NO_FILE:

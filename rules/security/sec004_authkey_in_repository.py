@@ -59,7 +59,7 @@ from hadoctor.rule import Findings, rule
 @rule("SEC004", severity=Severity.ERROR)
 def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) -> Findings:
     # The rule takes `file` so that a corosync.conf without a key next to it counts as checked.
-    if isinstance(authkey, Unknown) or authkey.sealed or not authkey.size:
+    if isinstance(authkey, Unknown) or authkey.is_encrypted or not authkey.size:
         return
     if authkey.in_git is None:
         yield Unchecked("whether Git ignores the key file", authkey.source.whole)

@@ -55,7 +55,7 @@ from hadoctor.rule import Findings, rule
 def secauth_vs_crypto(corosync: Corosync) -> Findings:
     secauth, crypto = corosync.entry("totem.secauth"), corosync.crypto
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
-    if secauth is None or secauth.text not in ("on", "off") or not corosync.crypto.known:
+    if secauth is None or secauth.text not in ("on", "off") or not corosync.crypto.has_valid_names:
         return
     # A hash together with secauth: off only adds authentication. Only the cipher can contradict secauth.
     clash = (not crypto.encrypted) if secauth.text == "on" else crypto.encrypted

@@ -141,7 +141,7 @@ def _watchdog_timeout(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Sp
         setting = sbd.get("SBD_WATCHDOG_TIMEOUT")
         at = setting.at if setting is not None else sbd.source.span(0, 0)
         return "SBD_WATCHDOG_TIMEOUT", sbd.watchdog_timeout // 1000, at
-    disk = disks.first if isinstance(disks, SbdDisks) else None
+    disk = disks.first_readable if isinstance(disks, SbdDisks) else None
     if disk is None:
         return None
     at = evidence(sh("sbd -d {} dump", disk.path), f"Timeout (watchdog) : {disk.watchdog}")

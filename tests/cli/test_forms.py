@@ -210,7 +210,7 @@ def test_the_repeated_hour_does_not_reorder_an_incident(tmp_path):
 def test_cut_lines_are_reported(form, tmp_path):
     (tmp_path / "log").write_bytes(CUT[form](LOG))
     logs = read_log_files([str(tmp_path / "log")])
-    assert (logs.damaged, logs.incomplete, "cut off" in logs.gaps[0]) == (True, True, True)
+    assert (logs.has_lost_text, logs.incomplete, "cut off" in logs.gaps[0]) == (True, True, True)
     assert Alteration.CUT in restored_lines(CUT[form](LOG)).alterations
 
 

@@ -43,7 +43,7 @@ def test_schema_and_manual_follow_the_code(cli):
     releases = {name: one["examples"] for name, one in described["target"]["properties"].items()}
     assert releases == {name: list(known) for name, known in PROGRAMS.items()}
     put("hadoctor.toml", re.search(r"(?s)```toml\n(.*?)```", MANUAL)[1])
-    jsonschema.validate(load("hadoctor.toml").written, SCHEMA)
+    jsonschema.validate(load("hadoctor.toml").raw_table, SCHEMA)
 
 
 @pytest.mark.parametrize("key", KEYS)

@@ -185,7 +185,7 @@ def test_sides() -> None:
     assert not group_by_value((peer, 1) for peer in peers.members)
     found = group_by_value((peer, fact.file.digest) for peer, fact in peers.each(Authkey))
     assert format_groups(found) == "shop1, shop3: a; shop2: b"
-    assert len(list(peers.silent(Clock))) == 3
+    assert len(list(peers.unchecked_without(Clock))) == 3
 
 
 def test_the_report_is_written() -> None:

@@ -110,7 +110,7 @@ def _outcome(
     gate = Gate(sessions.access, sessions)
     if kind == "resume":
         latest = run.read_runs(sessions)[-1]
-        return run.resume(latest, sessions, _accepted(gate.rest(latest)), print)
+        return run.resume(latest, sessions, _accepted(gate.predict_remainder(latest)), print)
     if kind == "undo":
         latest = run.read_runs(sessions)[-1]
         prediction = run.predict_undo(latest, sessions)

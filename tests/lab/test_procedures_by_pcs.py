@@ -119,7 +119,10 @@ def test_a_primary_stays_until_its_replica_can_be_promoted(cluster: Cluster) -> 
         return [node.sh("cat /run/role").out.strip() for node in cluster.nodes]
 
     assert until(roles, ["0", "8"].__eq__) == ["0", "8"]
-    site, before = SITE._replace(tied=True, primaries=1), replica.sh("pidof corosync").out
+    site, before = (
+        SITE._replace(needs_running_corosync=True, primaries=1),
+        replica.sh("pidof corosync").out,
+    )
     with ThreadPoolExecutor() as pool:
         restart = pool.submit(followed, cluster, site, *restart_each(site, site.nodes))
         until(lambda: replica.sh("pidof corosync").out, lambda now: now not in ("", before), 90)

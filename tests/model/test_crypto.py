@@ -53,7 +53,7 @@ def test_recorded_verdict(target: str, row: dict[str, Any]) -> None:
     if ONLY_KNET in told or any(text in told for text in READS_KEY):
         assert crypto.on
     if row["accepted"]:
-        assert crypto.known
+        assert crypto.has_valid_names
         assert not without_hash
         if target in ("3.0", "3.1"):
             assert not crypto.on or corosync.transport == "knet"
@@ -115,10 +115,10 @@ def test_defaults_of_the_releases(
     target: str, given: tuple[str | None, str | None, str | None], cipher: str, hash_: str
 ) -> None:
     crypto = effective_crypto(*given, TARGETS[target])
-    assert (crypto.cipher, crypto.hash, crypto.known) == (cipher, hash_, True)
+    assert (crypto.cipher, crypto.hash, crypto.has_valid_names) == (cipher, hash_, True)
 
 
 def test_unknown_words_change_nothing() -> None:
     assert effective_crypto("on", "AES128", None, TARGETS["3.1"])[:2] == ("aes256", "sha256")
-    assert not effective_crypto("on", "AES128", None, TARGETS["3.1"]).known
-    assert not effective_crypto(None, "3des", None, TARGETS["3.1"]).known
+    assert not effective_crypto("on", "AES128", None, TARGETS["3.1"]).has_valid_names
+    assert not effective_crypto(None, "3des", None, TARGETS["3.1"]).has_valid_names

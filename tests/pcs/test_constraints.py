@@ -115,7 +115,7 @@ def test_a_comment_at_the_end_suppresses_its_own_command():
     ids=["parentheses", "nested", "alternating"],
 )
 def test_deep_rules(rule, understood):
-    assert loaded(f"pcs constraint location a rule '{rule}'").understood == understood
+    assert loaded(f"pcs constraint location a rule '{rule}'").is_fully_parsed == understood
 
 
 def test_damaged_commands_never_crash():

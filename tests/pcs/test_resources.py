@@ -59,7 +59,7 @@ def test_what_pcs_adds_is_shown_at_the_agent_and_cannot_be_edited():
     stop = element(loaded(A), "a-stop-interval-0s")
     assert stop.span.text == "ocf:heartbeat:Dummy"
     assert not stop.whole.text
-    assert not any(value.written for value in stop.attributes.values())
+    assert not any(value.is_in_text for value in stop.attributes.values())
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,7 @@ def test_a_unit_gets_the_times_of_pacemaker():
 def test_alternatives_and_newer_forms(commands, expected):
     found = loaded(*commands)
     assert resources(found) == expected
-    assert all(one.elsewhere for one in found.refusals)
+    assert all(one.may_exist_in_cluster for one in found.refusals)
     assert not found.not_understood
 
 
@@ -121,7 +121,7 @@ def test_alternatives_and_newer_forms(commands, expected):
 )
 def test_old_forms(commands, at, gone, replacement):
     (old,) = loaded(*commands, pcs="0.12").old_forms
-    assert (old.at.text, old.gone, old.replacement) == (at, gone, replacement)
+    assert (old.at.text, old.removed_in, old.replacement) == (at, gone, replacement)
 
 
 def test_what_differs_in_pcs_0_9():
@@ -145,7 +145,7 @@ def test_what_differs_in_pcs_0_9():
 def test_refusals(commands, message):
     (refusal,) = loaded(*commands).refusals
     assert message in refusal.text
-    assert not refusal.elsewhere
+    assert not refusal.may_exist_in_cluster
 
 
 def test_deleting_first_is_no_typo():

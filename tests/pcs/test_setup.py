@@ -36,7 +36,7 @@ def settings(text):
     for place in outline(parse(Source("corosync.conf", text.encode()))):
         one = place.node
         if isinstance(one, Pair) and place.path != "logging" and one.key != "cluster_uuid":
-            found.setdefault(id(place.around), (place.path, {}))[1][one.key] = one.value
+            found.setdefault(id(place.parent_section), (place.path, {}))[1][one.key] = one.value
     return list(found.values())
 
 
@@ -211,4 +211,4 @@ def test_any_words_can_be_read():
         )
         data = script(TWO, *lines).encode("utf-8", "surrogateescape")
         for conf in load(Source("setup.pcs", data)).confs:
-            assert parse(conf.text()).nesting_sure, data
+            assert parse(conf.text()).has_balanced_braces, data

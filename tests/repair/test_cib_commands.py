@@ -106,7 +106,7 @@ def test_the_editor(typed, shell):
 
 @pytest.mark.parametrize("shell", Shell)
 def test_clear(typed, shell):
-    assert typed(shell.clear("a")) == settings(CIB.replace(BAN, ""))
+    assert typed(shell.clear_move("a")) == settings(CIB.replace(BAN, ""))
 
 
 @pytest.mark.parametrize("change", [("sesame", "other"), ("cli-ban-a-on-n1", "never")])

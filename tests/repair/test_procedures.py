@@ -165,10 +165,14 @@ def test_ssh_does_all_if_pcs_cannot(site: ClusterContext, needs: Needs, after: b
 
 
 def test_a_primary_needs_a_successor_before_each_standby() -> None:
-    text = for_a_pair(PAIR._replace(tied=True, primaries=1), Needs.ROLLING_RESTART)
+    text = for_a_pair(
+        PAIR._replace(needs_running_corosync=True, primaries=1), Needs.ROLLING_RESTART
+    )
     steps = re.findall(r"(node-down|node standby) (n\d)", text)
     assert steps == [(step, node) for node in PAIR.nodes for step in ("node-down", "node standby")]
-    assert "crm_simulate" not in for_a_pair(PAIR._replace(tied=True), Needs.ROLLING_RESTART)
+    assert "crm_simulate" not in for_a_pair(
+        PAIR._replace(needs_running_corosync=True), Needs.ROLLING_RESTART
+    )
 
 
 @pytest.mark.parametrize(

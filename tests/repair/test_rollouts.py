@@ -67,7 +67,7 @@ def kinds(rollout) -> str:
             Disruption.RESTART,
         ),
         (
-            SITE._replace(tied=True),
+            SITE._replace(needs_running_corosync=True),
             Needs.ROLLING_RESTART,
             "Install" + " OnStandby WhileStopped" * 3,
             Disruption.FAILOVER,
@@ -78,7 +78,12 @@ def kinds(rollout) -> str:
             "InMaintenance WhileStopped Install",
             Disruption.RESTART,
         ),
-        (SITE._replace(tied=True), Needs.FULL_STOP, "WhileStopped Install", Disruption.FAILOVER),
+        (
+            SITE._replace(needs_running_corosync=True),
+            Needs.FULL_STOP,
+            "WhileStopped Install",
+            Disruption.FAILOVER,
+        ),
     ],
 )
 def test_the_least_disruption(site, needs, wanted, disruption) -> None:
@@ -231,7 +236,7 @@ def test_the_shorter_watchdog_timeout_is_raised() -> None:
     files = {node: read_sbd_config(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
     cib = b"<cib><configuration><crm_config/></configuration></cib>"
     pacemaker = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
-    _, file, restart = align_timeouts(SITE._replace(tied=True), pacemaker, files)
+    _, file, restart = align_timeouts(SITE._replace(needs_running_corosync=True), pacemaker, files)
     assert (file.nodes, file.content.after, restart.node) == (("n2",), texts["n3"], "n2")
     assert file.path == SBD
 

@@ -205,7 +205,7 @@ def test_a_stray_brace_names_the_section_that_ended_too_early() -> None:
 
 def test_name_on_the_line_above_the_brace() -> None:
     document = tree("totem\n{\n  version: 2\n}\n")
-    assert document.nesting_sure
+    assert document.has_balanced_braces
     assert isinstance(document.root.children[1], Section)
     assert document.root.children[1].name == "totem"
 

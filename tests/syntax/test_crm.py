@@ -135,7 +135,7 @@ def test_comments_belong_to_the_next_statement() -> None:
         [],
         ["# three still three"],
     ]
-    assert [c.text for c in found.lost] == ["# lost"]
+    assert [c.text for c in found.dropped_comments] == ["# lost"]
     first = found.statements[0].comments[1]
     assert (first.start, first.end) == (8, 13)
 

@@ -196,7 +196,7 @@ def test_a_document_type_ends_the_reading(text: str) -> None:
 
 def test_text_between_elements() -> None:
     document = read("<cib> <a>stray &amp; text <b/>more<![CDATA[!?]]> </a>\n</cib>")
-    assert [(p.message, p.at.text, p.refused) for p in document.problems] == [
+    assert [(p.message, p.at.text, p.rejects_file) for p in document.problems] == [
         ("text inside <a>, which can contain only elements", "stray &amp; text", False),
         ("text inside <a>, which can contain only elements", "more", False),
         ("a CDATA section inside <a>, which can contain only elements", "!?]]>", True),

@@ -60,6 +60,7 @@ def recorded_firewall(node: CollectedNode) -> Firewall | Unknown:
         if any(f"*{table}\n" not in saved for table in legacy):
             gaps.append(f"the rules of {family}tables-legacy are not in the bundle")
     try:
+        # `blind` has the reasons why some rules cannot be read.
         return Firewall(nft_text_to_json(nft_text or ""), ipv4_rules, ipv6_rules, blind=tuple(gaps))
     except (ValueError, IndexError):
         return Unknown("the output of nft in the bundle cannot be read")

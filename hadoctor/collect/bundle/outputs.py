@@ -248,7 +248,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     if not isinstance(address, Literal):
         return None
     recorded = IPV4_TABLE if address.family == 4 else IPV6_TABLE
-    table = node.output(*recorded.also, having=recorded.having)
+    table = node.output(*recorded.other_names, having=recorded.having)
     rules = node.output(r"ip_(-4_)?rule.*" if address.family == 4 else r"ip_-6_rule.*")
     if not table or not rules or not all(map(_STANDARD_RULE.fullmatch, rules.strip().splitlines())):
         return None

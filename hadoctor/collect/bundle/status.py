@@ -295,7 +295,9 @@ class CibStatus:
         """Yields the active resources that are no longer configured."""
         # Pacemaker creates the resources of a bundle itself, with IDs that begin with the bundle's ID.
         implicit = tuple(
-            f"{resource.id}-" for resource in self._pacemaker.top if resource.kind == "bundle"
+            f"{resource.id}-"
+            for resource in self._pacemaker.top_level_resources
+            if resource.kind == "bundle"
         )
         for key in self._histories:
             if key in self._pacemaker.resources or key in self._nodes or key.startswith(implicit):

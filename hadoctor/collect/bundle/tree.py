@@ -144,8 +144,8 @@ def command_name(command: str) -> str:
 def output_names(command: Recorded) -> tuple[str, ...]:
     """Returns patterns for the names under which bundles have a command's output."""
     if command.plain:
-        return command.also
-    return re.escape(command_name(command.line)), *command.also
+        return command.other_names
+    return re.escape(command_name(command.line)), *command.other_names
 
 
 def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:

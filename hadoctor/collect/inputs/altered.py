@@ -45,9 +45,9 @@ def is_rejected_by_corosync(source: Source, target: Target) -> bool:
     `totem` section, or a name is illegal."""
     file = CorosyncFile(parse(source, target), target)
     return (
-        any(problem.refused for problem in file.document.problems)
+        any(problem.rejects_file for problem in file.document.problems)
         or not any(getattr(child, "name", "") == "totem" for child in file.document.root.children)
-        or any(name.fault.refused for name in bad_names(file))
+        or any(name.fault.rejects_file for name in bad_names(file))
     )
 
 
@@ -91,7 +91,7 @@ def with_alteration_finding(
     known: dict[type, object] = (
         {AlteredConf: AlteredConf("lines" if only_surrounded else "bytes", finding)}
         if isinstance(pacemaker_file, Unknown)
-        else {PacemakerFile: pacemaker_file._replace(altered=finding)}
+        else {PacemakerFile: pacemaker_file._replace(copy_or_template_finding=finding)}
     )
     if Alteration.CUT in harmful and not isinstance(pacemaker_file, Unknown):
         # Unlike other alterations, lost text also makes a prediction of `plan` worthless.
@@ -180,7 +180,9 @@ def _count_crm_errors(data: bytes, targets: Targets) -> int:
         parts = embedded.parts_or_whole(Source("", data), CRM)
         loaded = (load(part.source, targets) for part in parts if part.kind == CRM)
         return sum(
-            refusal.refused and not refusal.missing for text in loaded for refusal in text.refusals
+            refusal.refused and not refusal.is_undefined_name
+            for text in loaded
+            for refusal in text.refusals
         )
     except TooLargeError:
         # The size stands for a very high count, so that this text is not preferred.

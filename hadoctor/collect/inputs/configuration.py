@@ -121,8 +121,10 @@ def _read_restored(
     subject = altered.with_alteration_finding(subject, file, recognised.alterations, characters)
     known = subject.facts.get(PacemakerFile)
     is_broken = embedded.is_script(file) and _BREAK_A_SCRIPT.intersection(recognised.alterations)
-    if is_broken and isinstance(known, PacemakerFile) and known.altered:
-        known = known._replace(altered=None, damage=(known.altered, *known.damage))
+    if is_broken and isinstance(known, PacemakerFile) and known.copy_or_template_finding:
+        known = known._replace(
+            copy_or_template_finding=None, damage=(known.copy_or_template_finding, *known.damage)
+        )
         return subject._replace(facts=subject.facts.with_({PacemakerFile: known}))
     return subject
 
@@ -154,7 +156,9 @@ def _read_with_parts(
     template = first.facts.get(Template)
     # A template without readings could not be filled in. If the file has nothing else, the reason becomes
     # the error of the whole input.
-    answer = isinstance(template, Template) and not template.readings and template.answer
+    answer = (
+        isinstance(template, Template) and not template.readings and template.placeholder_finding
+    )
     if isinstance(answer, Unchecked) and not others:
         return first.input._replace(error=answer.why)
     members = [first, *(other for other in others if isinstance(other, Subject))]
@@ -247,4 +251,6 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
     # If the folder has a corosync.conf or a template for one, `facts/groups.py` pairs this configuration
     # with the corosync.conf of another folder only if their cluster names agree.
     apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
-    return subject._replace(facts=subject.facts.merged(Facts(known)), beside=folder, apart=apart)
+    return subject._replace(
+        facts=subject.facts.merged(Facts(known)), companion_folder=folder, may_lack_conf=apart
+    )

@@ -41,7 +41,7 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
     known: dict[type, object] = {**MISSING_FILES, CorosyncFile: CorosyncFile(document, target)}
     # If braces do not match, it is uncertain which section has which option. The rules that need a
     # `Corosync` are then skipped.
-    if document.nesting_sure:
+    if document.has_balanced_braces:
         corosync = Corosync(document, target)
         known[CorosyncFile] = known[Corosync] = corosync
     if beside is not None:

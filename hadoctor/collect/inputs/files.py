@@ -176,7 +176,7 @@ def search_path(
         for subject in _read_selected([path], read, ".", unread, search):
             # A hook passes only some files, so the corosync.conf of the same cluster may be missing from
             # the run.
-            yield subject._replace(apart=True) if isinstance(subject, Subject) else subject
+            yield subject._replace(may_lack_conf=True) if isinstance(subject, Subject) else subject
         return
     has_configuration, before = False, len(unread)
     files = tracked_files(path) if search.hook else walk(path)
@@ -224,13 +224,18 @@ def _read_selected(
 
     named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
     optional, unlikely = [], {}
-    # A hook passes only some files of a folder, so neither flag can be concluded from them.
-    is_new_to_0_1, nothing_read = not search.hook, not search.hook
+    # Both flags are statements about the whole folder. A pre-commit hook passes only some of its files, so
+    # they are false there.
+    nothing_read = not search.hook
+    # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files count by themselves
+    # only if that release would not have read any file here.
+    has_no_file_of_release_0_1 = not search.hook
     for file in files:
         chosen = classify_file(file) if isinstance(file, str) else file
         if chosen is None:
             continue
-        is_new_to_0_1 = is_new_to_0_1 and not _was_read_by_0_1(chosen)
+        if _was_read_by_release_0_1(chosen):
+            has_no_file_of_release_0_1 = False
         if isinstance(chosen, Unread):
             unread.append(chosen)
         elif isinstance(chosen, Input):
@@ -246,23 +251,26 @@ def _read_selected(
             for subject in read_counted(chosen):
                 nothing_read = nothing_read and not _is_configuration(subject)
                 yield subject
-    kinds = {*search.counted, *(folders.COUNTED_IF_ALONE if is_new_to_0_1 else ())}
+    kinds = {
+        *search.counted_kinds,
+        *(folders.COUNTED_IF_ALONE if has_no_file_of_release_0_1 else ()),
+    }
     for chosen in optional:
-        if chosen.kind in kinds or search.uncounted:
+        if chosen.kind in kinds or search.reads_uncounted_files:
             for subject in _read_optional(
                 chosen, read_chosen(chosen), unread, counts=chosen.kind in kinds
             ):
                 nothing_read = False
                 yield subject
-        elif chosen.sure:
+        elif chosen.is_certainly_configuration:
             what = "a " + chosen.kind.removesuffix("s")
             unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
     for chosen, why in unlikely.items():
         if nothing_read and not chosen.kind:
-            yield from read_counted(
-                chosen
-            )  # Release 0.1 read it, and a folder without any file fails.
-        elif chosen.sure:
+            # Read it anyway. Otherwise a folder that passed with hadoctor 0.1 would now fail, because it
+            # would have no configuration.
+            yield from read_counted(chosen)
+        elif chosen.is_certainly_configuration:
             unread.append(Unread(chosen.path, why))
 
 
@@ -275,11 +283,11 @@ def _with_heuristics(subject: Subject, chosen: ChosenFile) -> Subject:
     from hadoctor.collect.inputs.heuristics import script_heuristics
 
     return with_assumptions(
-        subject, (*subject.guesses, *script_heuristics(subject, chosen, subject.source.file))
+        subject, (*subject.assumptions, *script_heuristics(subject, chosen, subject.source.file))
     )
 
 
-def _was_read_by_0_1(file: ChosenFile | Unread | Input) -> bool:
+def _was_read_by_release_0_1(file: ChosenFile | Unread | Input) -> bool:
     """Returns whether release 0.1 of hadoctor read this file, or tried to. A check of its folder may then
     have passed, if only with a baseline, and further kinds of files must not make it fail now."""
     if isinstance(file, ChosenFile):
@@ -302,10 +310,10 @@ def _mark_uncounted_parts(
     subject: Subject | Input, chosen: ChosenFile, search: SearchOptions
 ) -> Iterable[Subject | Input]:
     """Marks or drops the parts that do not count in a file that always counts."""
-    if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted:
+    if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted_kinds:
         return [subject]
     marked = [mark_uncounted(subject, folders.uncounted_notations(subject, chosen.notation))]
-    return marked if search.uncounted else split_uncounted(marked, [])
+    return marked if search.reads_uncounted_files else split_uncounted(marked, [])
 
 
 def _quotes_conf(subject: Subject) -> bool:
@@ -321,7 +329,7 @@ def _is_notes(subject: Subject) -> bool:
     """Returns whether a file has several lines that are nothing like crm statements."""
     from hadoctor.facts.kinds import PacemakerFile
     from hadoctor.facts.subject import Template
-    from hadoctor.model.refusal import Stage
+    from hadoctor.model.refusal import RefusalStage
 
     template = subject.facts.get(Template)
     if isinstance(template, Template) and template.readings:
@@ -329,8 +337,14 @@ def _is_notes(subject: Subject) -> bool:
     file = subject.facts.get(PacemakerFile)
     if not isinstance(file, PacemakerFile) or file.notation != CRM:
         return False
-    # `near` is set if the line resembles a statement, which suggests a typo rather than prose.
-    return sum(refusal.stage is Stage.SYNTAX and not refusal.near for refusal in file.refusals) > 2
+    # There is a `suggestion` if the line resembles a statement, which suggests a typo rather than prose.
+    return (
+        sum(
+            refusal.stage is RefusalStage.SYNTAX and not refusal.suggestion
+            for refusal in file.refusals
+        )
+        > 2
+    )
 
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
@@ -361,5 +375,7 @@ def _read_optional(
             yield subject if counts else mark_uncounted(subject, folders.notations(subject))
         elif counts and subject.kind != "unknown":
             yield subject
-        elif subject.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):
+        elif subject.kind != "unknown" or (
+            chosen.is_certainly_configuration and chosen.kind not in _MAY_ONLY_QUOTE
+        ):
             unread.append(Unread(subject.path, subject.error))

@@ -56,9 +56,9 @@ class SearchOptions(NamedTuple):
 
     hook: bool = False
     """The paths come from a pre-commit hook, and nobody has chosen them one by one."""
-    counted: Collection[str] = ()
+    counted_kinds: Collection[str] = ()
     """The kinds of files that the user has asked to count as well."""
-    uncounted: bool = False
+    reads_uncounted_files: bool = False
     """Also read the files that do not count, instead of only listing them."""
     named: Collection[str] = ()
     """The paths of the whole run. A file among them counts, even if a folder has it too."""
@@ -161,7 +161,7 @@ class ChosenFile(NamedTuple):
     """One of `KINDS`; empty if it always counts."""
     notation: str = ""
     """The notation in which release 0.1 read it, if it did."""
-    sure: bool = True
+    is_certainly_configuration: bool = True
     """False if it may only mention a cluster."""
 
 
@@ -319,7 +319,7 @@ def _classify_by_content(
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
         sure = _CONFIGURES.search(head) is not None
-        return ChosenFile(file, category or CONFIGURATIONS, sure=sure)
+        return ChosenFile(file, category or CONFIGURATIONS, is_certainly_configuration=sure)
     if kind in (CONF, language.CRM) and not language.certain_kind(name, head[:_HEAD_SIZE]):
         return Unread(file, "may be a configuration; give it by name to check it")
     return ChosenFile(file, CONFIGURATIONS)

@@ -104,7 +104,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         # A session changes an existing cluster. It is complete only as input for `crm configure < FILE`
         # that also defines the nodes.
         partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
-        sure=loaded.understood,
+        sure=loaded.is_fully_parsed,
     )
     remarks: list[Remark] = []
     if REMARK_PREFIX in loaded.source.data:
@@ -120,7 +120,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
 def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     """Returns `file` without the errors that arise only if the text is loaded into an empty cluster:
     references to names that may be defined there."""
-    elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.elsewhere)
+    elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.may_exist_in_cluster)
     if not elsewhere:
         return file
     # A group or clone whose members are all defined elsewhere is empty here, which is no error either.
@@ -132,7 +132,9 @@ def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
         and not any(element.all("primitive", "group"))
     }
     remaining = tuple(
-        refusal for refusal in file.refusals if not refusal.elsewhere and refusal.at not in emptied
+        refusal
+        for refusal in file.refusals
+        if not refusal.may_exist_in_cluster and refusal.at not in emptied
     )
     accepted = not any(refusal.refused for refusal in remaining)
     return file._replace(refusals=remaining, accepted=accepted, elsewhere=elsewhere)
@@ -158,7 +160,7 @@ def as_partial(subject: Subject) -> Subject:
         notation=pacemaker.notation,
         partial=True,
         sure=pacemaker.sure,
-        translated=pacemaker.translated,
+        has_legacy_schema=pacemaker.has_legacy_schema,
     )
     return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
 
@@ -179,8 +181,8 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
     if schema_version_of_cib(loaded.cib, targets) != schema_version_of_cib(loaded.cib, requested):
         del loaded  # Two trees of a large CIB would double the memory.
         loaded = load(source, targets)
-    if loaded.foreign:
-        return loaded.foreign
+    if loaded.non_cib_description:
+        return loaded.non_cib_description
     file = PacemakerFile(
         source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
     )
@@ -195,7 +197,8 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
         notation="cib",
         partial=not loaded.complete or _is_partial(loaded.configuration),
         sure=loaded.complete,
-        translated=loaded.cib is not None and is_translated_schema(loaded.cib.get("validate-with")),
+        has_legacy_schema=loaded.cib is not None
+        and is_translated_schema(loaded.cib.get("validate-with")),
     )
     return file, pacemaker, remarks
 
@@ -264,7 +267,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         undone=loaded.undone,
     )
     complete = _is_whole(source.file, loaded)
-    if not complete or not loaded.understood:
+    if not complete or not loaded.is_fully_parsed:
         file = as_fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
     pacemaker = Pacemaker(
@@ -272,7 +275,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         loaded.targets.pacemaker,
         notation=PCS,
         partial=not complete,
-        sure=loaded.understood,
+        sure=loaded.is_fully_parsed,
     )
     return file, pacemaker, _pcs_remarks(loaded.commands) if REMARK_PREFIX in source.data else ()
 
@@ -345,7 +348,9 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
     # even if the text does not show it. The validation only finds those names, which prove that the output
     # is partial.
     refusals = validate(loaded.configuration, schema_version_text(newest_schema(targets.pacemaker)))
-    elsewhere = tuple(refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.missing)
+    elsewhere = tuple(
+        refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.is_undefined_name
+    )
     hidden = loaded.hidden | HiddenParts.STATEMENTS if elsewhere else loaded.hidden
     file = PacemakerFile(
         source,

@@ -73,7 +73,7 @@ class Logs(NamedTuple):
     files: Sequence[str] = ()
     """The paths that the log files may have. `hadoctor history` refuses to overwrite them with its
     output."""
-    damaged: bool = False
+    has_lost_text: bool = False
     """Whether a log has lost text, so that a missing message proves nothing."""
 
 
@@ -207,7 +207,7 @@ def _build_node_log(
     of_cluster: list[Record] = []
     for origin, lines in logs.items():
         records_by_kind = [
-            (line.what, line.record._replace(time=utc_time(line, node_zones))) for line in lines
+            (line.kind, line.record._replace(time=utc_time(line, node_zones))) for line in lines
         ]
         records = [record for kind, record in records_by_kind if kind == CLUE_MARK]
         if origin == JOURNAL:
@@ -275,7 +275,7 @@ _YEAR = re.compile(r"\b2\d{3}\b")
 class ScannedLine(NamedTuple):
     """A line that the scanner has kept."""
 
-    what: str
+    kind: str
     """The kind of line: `CLUE_MARK`, `STRETCH_START`, `STRETCH_END` or `SKIPPED` of `facts.logs.scan`."""
     stamp: Stamp
     record: Record
@@ -303,7 +303,7 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     with_zone = [line for line in lines if line.stamp.zone is not None]
     if len(with_zone) == len(lines) and known:
         return known
-    messages = [line for line in with_zone if line.what == CLUE_MARK]
+    messages = [line for line in with_zone if line.kind == CLUE_MARK]
     counts = Counter(map(_message_key, messages))
     times = {
         _message_key(message): message.record.time - (message.stamp.zone or 0)
@@ -313,7 +313,7 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     for line in lines if messages else ():
         if (
             line.stamp.zone is None
-            and line.what == CLUE_MARK
+            and line.kind == CLUE_MARK
             and counts[key := _message_key(line)] == 1
         ):
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
@@ -400,12 +400,14 @@ def _stated_time(lines: Sequence[ScannedLine]) -> float:
     """Returns a time near the end of a log, if a timestamp or a date in a message has a year; otherwise
     0."""
     if full := next((line for line in reversed(lines) if line.stamp.year), None):
-        return full.stamp.wall(0)
+        return full.stamp.seconds_as_utc(0)
     for line in reversed(lines):
         mentioned = wall_time(line.record.line) if _YEAR.search(line.record.line) else None
         # The line gets the year that puts it at most 30 days after the date in its message. If it is then
         # more than a day before that date, the date is long past and says nothing about the year.
-        if mentioned and mentioned - DAY < (wall := line.stamp.wall(mentioned + 30 * DAY)):
+        if mentioned and mentioned - DAY < (
+            wall := line.stamp.seconds_as_utc(mentioned + 30 * DAY)
+        ):
             return wall
     return 0
 
@@ -420,7 +422,9 @@ def _latest_possible_time(
     if not anchor:
         return (written or now) + DAY
     # A rotated log was last modified before the anchor, and within a day of its last line.
-    rotated = lines and written < anchor and written - lines[-1].stamp.wall(written + DAY) < DAY
+    rotated = (
+        lines and written < anchor and written - lines[-1].stamp.seconds_as_utc(written + DAY) < DAY
+    )
     # Any other log ends within half a year (183 days) of the anchor, and not far in the future.
     return written + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _MAX_DISORDER)
 
@@ -430,8 +434,8 @@ def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]
     log."""
     dated_lines = []
     for line in reversed(lines):
-        if wall := line.stamp.wall(latest):
-            dated_lines.append(ScannedLine(line.what, line.stamp, line.record._replace(time=wall)))
+        if wall := line.stamp.seconds_as_utc(latest):
+            dated_lines.append(ScannedLine(line.kind, line.stamp, line.record._replace(time=wall)))
             latest = latest if line.stamp.year else wall + _MAX_DISORDER
     return dated_lines[::-1]
 
@@ -492,9 +496,9 @@ def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = F
     # `parse_stamp` reads timestamps of logs, so the name of a month is cut to three letters.
     timed = parse_stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{zone_text} ")
     # `clock` is HH:MM:SS. The last test rejects minutes and seconds above 59.
-    if not timed or not timed.wall(latest) or max(clock[3], clock[6]) > "5":
+    if not timed or not timed.seconds_as_utc(latest) or max(clock[3], clock[6]) > "5":
         raise ValueError(text)
-    when = timed.wall(latest) - (zone if timed.zone is None else timed.zone)
+    when = timed.seconds_as_utc(latest) - (zone if timed.zone is None else timed.zone)
     if not match["day"] and not end and when > last:
         return when - DAY
     return when + DAY * (end and not match["clock"])

@@ -53,7 +53,7 @@ class PastedConfig(NamedTuple):
     path: str
     notation: str
     data: bytes
-    whole: bool
+    is_complete: bool
     """Whether the configuration is complete, and not an excerpt."""
 
     def read(self, source: Source, targets: Targets) -> Subject | Input:
@@ -64,7 +64,7 @@ class PastedConfig(NamedTuple):
         subject = read_pasted(source, kind, targets)
         if isinstance(subject, Input):
             return subject
-        if self.whole:
+        if self.is_complete:
             return subject._replace(allows=allow_no_edit)
         if kind == CONF:
             return subject._replace(
@@ -76,7 +76,7 @@ class PastedConfig(NamedTuple):
 def blanked_readers(node: NodeSnapshot) -> Readers:
     """Returns a reader for each whole configuration of a pasted node that may have blanked values."""
     return {
-        name: PastedConfig(text.origin, name, text.data, whole=True).read
+        name: PastedConfig(text.origin, name, text.data, is_complete=True).read
         for name in (CONF, CIB)
         if isinstance(text := node.texts.get(name), NodeText) and may_be_blanked(text.data)
     }
@@ -95,11 +95,11 @@ def extract_configs(located_parts: Sequence[LocatedPart]) -> dict[str, PastedCon
     for path, reader, part, is_file in located_parts:
         if is_file:
             data = part.text.encode(errors="surrogateescape")
-            candidates.append(PastedConfig(path, reader.notation, data, whole=True))
+            candidates.append(PastedConfig(path, reader.notation, data, is_complete=True))
         elif reader.notation:
             parts.setdefault((path, reader), []).append(part)
     candidates += (_join_parts(*key, group) for key, group in parts.items())
-    candidates.sort(key=lambda excerpt: not excerpt.whole)
+    candidates.sort(key=lambda excerpt: not excerpt.is_complete)
     return {excerpt.notation: excerpt for excerpt in reversed(candidates)}
 
 
@@ -107,7 +107,7 @@ def _join_parts(path: str, reader: Reader, parts: Sequence[Part]) -> PastedConfi
     """Joins the parts of one file that have the same notation."""
     lines: list[str] = []
     seen: set[str] = set()
-    notation, is_cut, commands = reader.notation, reader.typed, []
+    notation, is_cut, commands = reader.notation, reader.is_command, []
     for part in parts:
         heads = set(re.findall(_UNIQUE_LINES[notation], part.text))
         if heads & seen:
@@ -250,7 +250,7 @@ def config_to_check(
     ]
     results = with_parts(excerpt.read(Source(path, excerpt.data), targets) for excerpt in configs)
     if subjects := [result._replace(parts=()) for result in results if isinstance(result, Subject)]:
-        if not note and not all(excerpt.whole for excerpt in configs):
+        if not note and not all(excerpt.is_complete for excerpt in configs):
             note = f"{path}: an excerpt, so only the lines that it has were checked"
         return MixedInput(subjects[0]._replace(parts=tuple(subjects[1:])), note)
     if unchecked and (isinstance(parsed, Subject) or parsed.error == UNKNOWN):

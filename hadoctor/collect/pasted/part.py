@@ -47,9 +47,9 @@ class Reader(NamedTuple):
 
     name: str
     """The name of the kind of part in the report, such as `pcs status`."""
-    first: str
+    first_line_pattern: str
     """A pattern for the lines with which such a part can begin, even if its beginning is cut off."""
-    further: str
+    later_line_pattern: str
     """A pattern for the other lines of such a part. Blank lines and `...` belong to every part."""
     read: Callable[[Part], Iterable[PartData]]
     commands: str = ""
@@ -57,7 +57,7 @@ class Reader(NamedTuple):
     output."""
     notation: str = ""
     """For a configuration: its row in `NOTATIONS`, or the name of a file next to corosync.conf."""
-    typed: bool = False
+    is_command: bool = False
     """Whether such a part is a command, and not the output of one."""
 
 

@@ -48,7 +48,9 @@ class _PartKind(NamedTuple):
 @cache
 def _kinds() -> tuple[_PartKind, ...]:
     return tuple(
-        _PartKind(reader, re.compile(reader.first), re.compile(reader.further))
+        _PartKind(
+            reader, re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
+        )
         for reader in READERS
     )
 
@@ -61,7 +63,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
         if prompt_line := typed_command(line):
             node, command = prompt_line
             if kind := next(
-                (kind for kind in _kinds() if kind.reader.typed and kind.begins(command)), None
+                (kind for kind in _kinds() if kind.reader.is_command and kind.begins(command)), None
             ):
                 # The command itself is the configuration.
                 end = index + 1

@@ -183,7 +183,7 @@ class StoredCib(NamedTuple):
     path: str
     text: bytes
     """The XML without the status section."""
-    written: float
+    written_at: float
     """The time in its attribute cib-last-written; 0 if it has none."""
 
 

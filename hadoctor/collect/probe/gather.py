@@ -130,10 +130,10 @@ class Recorded(NamedTuple):
     having: str
     """A text that every valid output contains. It identifies errors, as bundles rarely record exit
     codes."""
-    also: tuple[str, ...] = ()
+    other_names: tuple[str, ...] = ()
     """Patterns for further names of the output, besides the name that sos derives from `line`."""
     plain: bool = False
-    """Whether bundles have only the program's ordinary text, under the names in `also`, instead of
+    """Whether bundles have only the program's ordinary text, under the names in `other_names`, instead of
     the format that `line` asks for. The probe then gets a `PlainOutput`."""
 
 

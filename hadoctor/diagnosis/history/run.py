@@ -80,10 +80,10 @@ _CAUSE_WINDOW = 120
 
 
 class PeriodNotCoveredError(Exception):
-    """The logs do not overlap the requested period. `whole` is the history of all that they cover."""
+    """The logs do not overlap the requested period. `full_history` is the history of all that they cover."""
 
     def __init__(self, full_history: History) -> None:
-        self.whole = full_history
+        self.full_history = full_history
 
 
 def history_of_period(logs: Logs, period: Period, current_time: float) -> History:
@@ -93,7 +93,7 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
     not overlap the period."""
     complaints = (complaint for log in logs.nodes for complaint in find_complaints(log.records))
     full_history = build_history(
-        logs.nodes, not logs.damaged and not any(map(may_hide_events, complaints))
+        logs.nodes, not logs.has_lost_text and not any(map(may_hide_events, complaints))
     )
     # A period that is given as a length counts back from now. Any other one is taken relative to the end of
     # the logs.
@@ -118,7 +118,7 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
     incidents = tuple(incident for incident in within if _has_complete_logs(incident, logs))
     leads = () if incidents else _find_leads(logs.nodes, since, until)
     # Lines that were not understood say nothing about a period that has none of them.
-    complete = full_history.complete if incidents else not (leads or logs.damaged)
+    complete = full_history.complete if incidents else not (leads or logs.has_lost_text)
     return full_history._replace(
         incidents=incidents, first=first, last=last, complete=complete, leads=leads
     )

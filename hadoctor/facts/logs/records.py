@@ -188,7 +188,7 @@ class Stamp(NamedTuple):
     end: int
     """The position in the line at which the timestamp ends."""
 
-    def wall(self, latest: float) -> float:
+    def seconds_as_utc(self, latest: float) -> float:
         """Returns the time in seconds since the epoch, read as if it were UTC; 0 if there is no such date.
         Without a year, it uses the last year in which the time is not after `latest`."""
         # The limit of 2**36 seconds (beyond the year 4000) keeps a nonsensical time from making gmtime
@@ -209,7 +209,7 @@ def parse_stamp(line: str) -> Stamp | None:
     if not match:
         match = _UNIX.match(line)
         # A Unix time is stored as the seconds since midnight of 2 January 1970. The day before cannot be
-        # used: its midnight is 0, which `Stamp.wall` takes for an invalid date.
+        # used: its midnight is 0, which `Stamp.seconds_as_utc` takes for an invalid date.
         return Stamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
     name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = match.groups()
     seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
@@ -228,7 +228,7 @@ def line_time(line: str, now: float, zone: int | None) -> float:
     timestamp = parse_stamp(line)
     # The log's clock may be ahead of `now`, so a day is added. Without a year, a plausible `now` is needed.
     wall = (
-        timestamp.wall(now + DAY + (zone or 0))
+        timestamp.seconds_as_utc(now + DAY + (zone or 0))
         if timestamp and (timestamp.year or 0 < now < 2**36)
         else 0
     )

@@ -131,12 +131,12 @@ class SbdDisks(NamedTuple):
         return tuple(disk for disk in self.disks if not disk.trouble)
 
     @property
-    def first(self) -> SbdDisk | None:
+    def first_readable(self) -> SbdDisk | None:
         """Returns the disk whose timeouts sbd uses: the first that it can read."""
         return next(iter(self.usable), None)
 
     @property
-    def enough(self) -> bool:
+    def has_usable_majority(self) -> bool:
         """Returns whether a node can be fenced with the usable disks: this needs more than half of them."""
         return 2 * len(self.usable) > len(self.disks)
 
@@ -175,7 +175,7 @@ class Watchdog(NamedTuple):
     """max_timeout; 0 if there is no known limit."""
 
     @property
-    def soft(self) -> bool:
+    def is_softdog(self) -> bool:
         """Returns whether it is softdog, the kernel's software timer."""
         return self.identity == "Software Watchdog"
 

@@ -39,7 +39,7 @@ class FileState(NamedTuple):
         return {"folder": "d", "link": "l", "file": "-"}.get(self.kind, "?") + letters
 
     @property
-    def listed(self) -> str:
+    def ls_line(self) -> str:
         """Returns a line like that of `ls -ld`."""
         return f"{self.permissions} {self.owner} {self.group} {self.size} {self.path}"
 
@@ -174,7 +174,7 @@ class HaManager(NamedTuple):
     """active, idle, maintenance mode, wait_for_agent_lock, `old timestamp - dead?` …"""
 
     @property
-    def dead(self) -> bool:
+    def is_dead(self) -> bool:
         return self.state.startswith("old timestamp")
 
 

@@ -227,7 +227,7 @@ class CorrectAddresses:
                     owners.setdefault(literal, set()).add(node.position)
         return owners
 
-    def denied(self, node: NodelistNode, literal: Literal) -> bool:
+    def is_ruled_out(self, node: NodelistNode, literal: Literal) -> bool:
         """Returns whether this host's addresses show that `literal` cannot belong to `node`."""
         return self._interfaces.contradicts(node, literal, self._local)
 
@@ -260,12 +260,12 @@ class CorrectAddresses:
                 return None
         # The running corosync is no proof: it took its addresses from the nodelist, which may be wrong. So
         # its address is also checked against this host's interfaces.
-        return None if self.denied(node, literal) else literal
+        return None if self.is_ruled_out(node, literal) else literal
 
     def _from_hosts_file(self, node: NodelistNode, link: int) -> Iterator[Literal]:
         """Yields the plausible addresses that the hosts file has for a node on a link."""
         for mapping in self._hosts.mappings(node.addresses[link].text):
-            if self._is_usable(mapping.literal) and not self.denied(node, mapping.literal):
+            if self._is_usable(mapping.literal) and not self.is_ruled_out(node, mapping.literal):
                 yield mapping.literal
 
     def _is_usable(self, literal: Literal) -> bool:

@@ -412,7 +412,7 @@ class MeasuredPaths(NamedTuple):
         named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
         return MeasuredPaths(pings._replace(pings=tuple(named)), conf, token)
 
-    def slow(self, ping: Ping) -> bool:
+    def is_slow(self, ping: Ping) -> bool:
         """Returns whether the round trip takes more than a tenth of the token timeout."""
         return ping.round_trip > self.token / 10
 

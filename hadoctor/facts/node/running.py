@@ -469,7 +469,7 @@ def _compare_keys(
         for key, entry in corosync.cmap.entries.items()
         if key.startswith(COMPARED_PREFIXES)
     }
-    not_stored = corosync.cmap.spoiled
+    not_stored = corosync.cmap.unstored_paths
     same_nodes = _unordered_nodes(running.keys) == _unordered_nodes(
         {key: _cmap_text(entry) for key, entry in written.items()}
     )

@@ -94,7 +94,7 @@ class Shell(Enum):
         text = "concat(" + """, '"', """.join(parts) + ")" if parts[1:] else parts[0]
         return sh("cibadmin --delete --xpath {}", f"//constraints/*[@id={text}]")
 
-    def clear(self, resource: str) -> Command:
+    def clear_move(self, resource: str) -> Command:
         """Removes the constraints that a move or a ban has left."""
         return self._command(
             resource,
@@ -190,7 +190,7 @@ class Shell(Enum):
             node, pcs="pcs cluster start {}", tools="ssh -- {} systemctl start pacemaker"
         )
 
-    def ready(self, node: str) -> Command:
+    def end_node_maintenance(self, node: str) -> Command:
         """Ends the maintenance of a node."""
         return self._command(
             node,

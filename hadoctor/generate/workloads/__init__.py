@@ -40,7 +40,7 @@ class WorkloadTable(NamedTuple):
         """Reports every key of the table that is not in `keys`."""
         self.values.keys(self.table, self.path, keys)
 
-    def inner(self, key: str) -> WorkloadTable:
+    def subtable(self, key: str) -> WorkloadTable:
         """Returns the nested table `key`."""
         path = (*self.path, key)
         return self._replace(table=self.values.table(self.table.get(key, {}), path), path=path)

@@ -215,7 +215,9 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.require_nodes(cluster, fits=len(cluster.nodes) >= 2, words="at least 2 nodes")
     provider = sap_provider(section, cluster)
     sid = section.required("sid", SID)
-    ascs, ers = (_read_instance(section.inner(key), key, sid, cluster) for key in ("ascs", "ers"))
+    ascs, ers = (
+        _read_instance(section.subtable(key), key, sid, cluster) for key in ("ascs", "ers")
+    )
     if ascs is None or ers is None:
         return None
     for key, same in (

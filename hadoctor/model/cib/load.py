@@ -7,7 +7,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import NamedTuple
 
-from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.syntax.xml import XmlProblem, parse
@@ -40,7 +40,7 @@ class LoadedCib(NamedTuple):
     refusals: tuple[ConfigRefusal, ...]
     complete: bool
     """Whether the text was read to the end."""
-    foreign: str = ""
+    non_cib_description: str = ""
     """A description of the text if it is not a CIB; otherwise empty."""
     fragment: bool = False
     """Whether the text is only one section or object."""
@@ -92,10 +92,10 @@ def _wrap_in_configuration(fragment: Element) -> Element:
 
 def _refusal_of_xml_problem(problem: XmlProblem) -> ConfigRefusal:
     if problem.fatal:
-        return ConfigRefusal(Stage.SYNTAX, problem.message, problem.at)
+        return ConfigRefusal(RefusalStage.SYNTAX, problem.message, problem.at)
     # Pacemaker drops text between elements, but rejects a CDATA section.
-    stage = Stage.SCHEMA if problem.refused else Stage.LOSS
-    return ConfigRefusal(stage, problem.message, problem.at, about=Topic.SCHEMA)
+    stage = RefusalStage.SCHEMA if problem.rejects_file else RefusalStage.LOSS
+    return ConfigRefusal(stage, problem.message, problem.at, about=RefusalTopic.SCHEMA)
 
 
 def schema_version_of_cib(cib: Element | None, targets: Targets) -> str | None:

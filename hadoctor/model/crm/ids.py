@@ -15,7 +15,7 @@ from hadoctor.model.crm.objects import (
     container_types,
     copy_without_children,
 )
-from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import Target
 
@@ -185,11 +185,11 @@ class IdentifiedStatement(NamedTuple):
 
 
 class IdentifiedStatements(NamedTuple):
-    """The statements that have a valid and unique id (`good`), and the errors in the others."""
+    """The statements that have a valid and unique id (`valid`), and the errors in the others."""
 
-    good: list[IdentifiedStatement]
+    valid: list[IdentifiedStatement]
     refusals: list[ConfigRefusal]
-    left_out: set[str]
+    rejected_ids: set[str]
     """Ids of rejected statements; references to them are not reported."""
 
 
@@ -205,7 +205,7 @@ def identify_statements(
         element = _element_with_id(statement)
         if element is None:
             message = f"the crm shell crashes on an empty {statement.tag}"
-            result.refusals.append(ConfigRefusal(Stage.CRASH, message, statement.span))
+            result.refusals.append(ConfigRefusal(RefusalStage.CRASH, message, statement.span))
             continue
         identified = IdentifiedStatement(
             _statement_id(statement.tag, element, ids), statement, element
@@ -215,13 +215,13 @@ def identify_statements(
         )
         if refusal is None:
             seen.add(identified)
-            result.good.append(identified)
+            result.valid.append(identified)
             continue
         result.refusals.append(refusal)
         # If an accepted statement of the same kind has this id, references to the id still have a target.
         first = seen.first(identified)
         if first is None or first.tag != identified.tag:
-            result.left_out.add(identified.id)
+            result.rejected_ids.add(identified.id)
     return result
 
 
@@ -274,16 +274,20 @@ def _check_id_syntax(identified: IdentifiedStatement) -> ConfigRefusal | None:
         if identified.element.get("uname") is not None:
             return None
         return ConfigRefusal(
-            Stage.STRUCTURE,
+            RefusalStage.STRUCTURE,
             f"{kind.with_article} without an id",
             identified.element.span,
-            about=Topic.ID,
+            about=RefusalTopic.ID,
         )
     if identified.tag == "node" or is_object_id(identified.id):
         return None
     message = f"'{identified.id}' is not a valid id for {kind.with_article}"
     return ConfigRefusal(
-        Stage.STRUCTURE, message, identified.element.place("id"), _ID_SYNTAX, about=Topic.ID
+        RefusalStage.STRUCTURE,
+        message,
+        identified.element.place("id"),
+        _ID_SYNTAX,
+        about=RefusalTopic.ID,
     )
 
 
@@ -309,7 +313,12 @@ def _check_duplicate(
             expected = "one statement with all options"
     note = Note(first.span, "the first one")
     return ConfigRefusal(
-        Stage.STRUCTURE, message, identified.element.place("id"), expected, (note,), Topic.ID
+        RefusalStage.STRUCTURE,
+        message,
+        identified.element.place("id"),
+        expected,
+        (note,),
+        RefusalTopic.ID,
     )
 
 

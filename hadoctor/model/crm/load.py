@@ -31,7 +31,7 @@ from hadoctor.model.crm.objects import (
 )
 from hadoctor.model.crm.reading import read_statement, script_errors
 from hadoctor.model.crm.session import Unwrapped, check_shell_quoting, unwrap
-from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.crm import CrmScript, parse
 from hadoctor.syntax.element import Budget, Element
@@ -66,10 +66,10 @@ class LoadedCrm(NamedTuple):
         return not any(refusal.refused for refusal in self.refusals)
 
     @property
-    def understood(self) -> bool:
+    def is_fully_parsed(self) -> bool:
         """Returns whether every statement was read, so that `configuration` has everything in the text."""
         return not self.variables and not any(
-            refusal.stage in (Stage.SYNTAX, Stage.CRASH) for refusal in self.refusals
+            refusal.stage in (RefusalStage.SYNTAX, RefusalStage.CRASH) for refusal in self.refusals
         )
 
 
@@ -86,7 +86,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
     refusals = list(_text_faults(script, unwrapped))
     unread: list[str] = []
     variables: list[Span] = []
-    budget, expanded = Budget(source), dict(unwrapped.expanded)
+    budget, expanded = Budget(source), dict(unwrapped.shell_lines)
     for statement in script.statements:
         if statement.comments:
             # Comments count towards the size limit too, each like ten attributes.
@@ -113,12 +113,14 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
         elements, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
     )
     refusals += assembly.refusals
-    elsewhere = tuple(refusal.at for refusal in refusals if dialect.session and refusal.missing)
+    elsewhere = tuple(
+        refusal.at for refusal in refusals if dialect.session and refusal.is_undefined_name
+    )
     if dialect.session:
         refusals = [
             refusal
             for refusal in refusals
-            if refusal.topic not in _REFERENCE_TOPICS and not refusal.missing
+            if refusal.topic not in _REFERENCE_TOPICS and not refusal.is_undefined_name
         ]
     reported = {(refusal.at.start, refusal.at.end) for refusal in refusals}
     for refusal in islice(validate(assembly.configuration, schema), MAX_REFUSALS):
@@ -164,7 +166,7 @@ def _find_lost_word(statement: Span, expanded: dict[int, bool]) -> ConfigRefusal
 
 
 # Names used in a session may exist in the cluster where it was typed.
-_REFERENCE_TOPICS = (Topic.REFERENCE, Topic.CONSTRAINT, Topic.MEMBER)
+_REFERENCE_TOPICS = (RefusalTopic.REFERENCE, RefusalTopic.CONSTRAINT, RefusalTopic.MEMBER)
 _SHELL_EXPANSION = re.compile(r"`|\$(?:[{(@*]|(?!(?:id|id-ref|role)=)\w)")
 """Text that a POSIX shell expands: a backquote or a variable. `$id=`, `$id-ref=` and `$role=` belong to the
 crm language."""
@@ -183,7 +185,7 @@ def _incomplete_containers(elements: list[Element]) -> set[int]:
 def _text_faults(script: CrmScript, unwrapped: Unwrapped) -> Iterator[ConfigRefusal]:
     if unwrapped.colours is not None:
         yield ConfigRefusal(
-            Stage.SYNTAX,
+            RefusalStage.SYNTAX,
             "colour codes of a terminal in the text",
             unwrapped.colours,
             "the output of 'crm -D plain configure show'",
@@ -227,12 +229,12 @@ def assemble(
     assembler.names = DefinedIds(
         {
             identified.id: identified.tag
-            for identified in statements.good
+            for identified in statements.valid
             if identified.tag != "node"
         },
-        statements.left_out.union(unread),
+        statements.rejected_ids.union(unread),
     )
-    order = statements.good
+    order = statements.valid
     if not dialect.session:
         order = sorted(order, key=lambda identified: KINDS[identified.tag].rank)
     for identified in order:
@@ -355,15 +357,15 @@ def check_constraint_resources(objects: CrmObjects, names: DefinedIds) -> Iterat
         if constraint.tag not in CONSTRAINTS:
             continue
         for name, place in constraint_resources(constraint.element):
-            if objects.other(name) is not None or names.unread(name):
+            if objects.non_node(name) is not None or names.is_unreadable(name):
                 continue
             yield ConfigRefusal(
-                Stage.STRUCTURE,
+                RefusalStage.STRUCTURE,
                 f"unknown resource '{name}' in {constraint.keyword} '{constraint.id}'",
                 place,
-                about=Topic.CONSTRAINT,
-                near=names.near(name) or "",
-                missing=True,
+                about=RefusalTopic.CONSTRAINT,
+                suggestion=names.similar_name(name) or "",
+                is_undefined_name=True,
             )
 
 
@@ -388,7 +390,7 @@ def _check_remote_in_group(group: CrmObject) -> Iterator[ConfigRefusal]:
     for member in group.element.all("primitive"):
         if _is_remote(member):
             message = f"the remote resource '{member.id}' cannot be in group '{group.id}'"
-            yield ConfigRefusal(Stage.STRUCTURE, message, group.written.span)
+            yield ConfigRefusal(RefusalStage.STRUCTURE, message, group.statement_as_written.span)
 
 
 def _check_remote_in_constraint(
@@ -399,13 +401,13 @@ def _check_remote_in_constraint(
     if constraint.element.first("resource_set") is not None:
         return
     for name, place in constraint_resources(constraint.element):
-        resource = objects.other(name)
+        resource = objects.non_node(name)
         if resource is not None and _is_remote(resource.element):
             message = (
                 f"the remote resource '{resource.id}' cannot be in {constraint.keyword}"
                 f" '{constraint.id}'"
             )
-            yield ConfigRefusal(Stage.STRUCTURE, message, place)
+            yield ConfigRefusal(RefusalStage.STRUCTURE, message, place)
 
 
 def _check_operations(resource: CrmObject, objects: CrmObjects) -> Iterator[ConfigRefusal]:
@@ -435,7 +437,7 @@ def _check_operations(resource: CrmObject, objects: CrmObjects) -> Iterator[Conf
     for op in operations:
         if (name := op.get("name") or "") not in supported:
             yield ConfigRefusal(
-                Stage.STRUCTURE,
+                RefusalStage.STRUCTURE,
                 f"{resource.keyword} '{resource.id}' has the operation '{name}', which"
                 f" {metadata.name} does not support",
                 op.place("name"),
@@ -462,7 +464,7 @@ def resolve_references(referring: Iterable[Element], objects: CrmObjects) -> Non
     for element in referring:
         reference = element.attributes["id-ref"]
         target = objects.find(reference.text)
-        list_id = "" if target is None else target.first(element.tag)
+        list_id = "" if target is None else target.first_id(element.tag)
         if list_id and list_id != reference.text:
             element.attributes["id-ref"] = reference.with_text(list_id)
 
@@ -474,7 +476,7 @@ def check_quoted_references(referring: Iterable[Element]) -> Iterator[ConfigRefu
         reference = element.attributes["id-ref"].text
         if '"' in reference:
             message = f"the crm shell crashes on the quote in the reference '{reference}'"
-            yield ConfigRefusal(Stage.CRASH, message, element.place("id-ref"))
+            yield ConfigRefusal(RefusalStage.CRASH, message, element.place("id-ref"))
 
 
 # Builds the configuration as one tree, with the objects in their sections.
@@ -553,9 +555,9 @@ def check_round_trip(
     for obj in objects:
         if obj.tag in OPTION_SETS:
             continue
-        at = _find_risky_span(obj.made)
+        at = _find_risky_span(obj.element_as_created)
         if at is not None and (message := _crash_message(obj, crmsh)):
-            yield ConfigRefusal(Stage.CRASH, message, at)
+            yield ConfigRefusal(RefusalStage.CRASH, message, at)
 
 
 def _may_crash_round_trip(text: bytes) -> bool:
@@ -605,17 +607,17 @@ def _crash_message(obj: CrmObject, crmsh: Target) -> str:
     from hadoctor.model.crm.dump.objects import WRITERS
     from hadoctor.model.crm.dump.tree import PrintContext, UnprintableError, from_element
 
-    if obj.tag == "rsc_location" and not _has_target(obj.made):
+    if obj.tag == "rsc_location" and not _has_target(obj.element_as_created):
         return ""  # it prints an error and continues
     label = f"{obj.keyword} '{obj.id}'"
     try:
-        lines = WRITERS[obj.tag](from_element(obj.made), PrintContext(crmsh))
+        lines = WRITERS[obj.tag](from_element(obj.element_as_created), PrintContext(crmsh))
     except UnprintableError:
         return f"the crm shell crashes on {label}: its language cannot express it"
     printed = Source("", " ".join(lines).encode("utf-8", "surrogateescape"))
     for statement in parse(printed).statements:
         reread = read_statement(statement, Dialect(crmsh))
-        if isinstance(reread, ConfigRefusal) and reread.stage is Stage.CRASH:
+        if isinstance(reread, ConfigRefusal) and reread.stage is RefusalStage.CRASH:
             return f"the crm shell crashes on {label}: it cannot read its own output"
     return ""
 

@@ -18,7 +18,7 @@ from hadoctor.model.crm.objects import (
     CrmObjects,
     DefinedIds,
 )
-from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.syntax.element import Element, ElementComment, Value
 from hadoctor.target import Target
 
@@ -46,7 +46,7 @@ def adopt_members(
             kept.append(child)
             continue
         # A `<crmsh-ref>` is the placeholder that the statement reader creates for the name of a member.
-        member = objects.other(child.id)
+        member = objects.non_node(child.id)
         if member is None:
             yield from _report_missing_member(container, child, defined_ids)
         elif member.tag not in MEMBERS:
@@ -84,7 +84,7 @@ def _adopt_inline_members(outer: CrmObject, objects: CrmObjects) -> Iterator[Con
         for child in container.element.children:
             if child.tag not in MEMBERS:
                 continue
-            member = objects.other(child.id)
+            member = objects.non_node(child.id)
             if member is None or member.element is child:
                 continue
             if member.parent is not None and member.parent is not container:
@@ -113,14 +113,14 @@ def check_members(objects: CrmObjects) -> Iterator[ConfigRefusal]:
         for child in container.element.children:
             if child.tag not in KINDS or child.tag == "op":
                 continue
-            member = objects.other(child.id)
+            member = objects.non_node(child.id)
             if member is None:
                 yield ConfigRefusal(
-                    Stage.STRUCTURE,
+                    RefusalStage.STRUCTURE,
                     f"'{child.id}' in {container.keyword} '{container.id}' also needs a statement of"
                     " its own",
                     child.span,
-                    about=Topic.MEMBER,
+                    about=RefusalTopic.MEMBER,
                 )
             # `adopt_members` has already reported the members of a wrong kind that it put here by name.
             # That leaves those in `xml` statements, and groups in groups.
@@ -141,7 +141,7 @@ def _report_missing_member(
     container: CrmObject, child: Element, defined_ids: DefinedIds
 ) -> Iterator[ConfigRefusal]:
     """Yields the error for a member that does not exist yet, unless its statement could not be read."""
-    if defined_ids.unread(child.id):
+    if defined_ids.is_unreadable(child.id):
         return
     dropped = f"the crm shell drops '{child.id}' from {container.keyword} '{container.id}'"
     expected, near = _EXPECTED_MEMBERS.get(container.tag, "resources"), ""
@@ -154,9 +154,14 @@ def _report_missing_member(
         message = f"{dropped}: it is {KINDS[tag].with_article}"
     else:
         message, expected = f"{dropped}: it does not exist", ""
-        near = defined_ids.near(child.id) or ""
+        near = defined_ids.similar_name(child.id) or ""
     yield ConfigRefusal(
-        Stage.LOSS, message, child.place("id"), expected, near=near, missing=not tag
+        RefusalStage.LOSS,
+        message,
+        child.place("id"),
+        expected,
+        suggestion=near,
+        is_undefined_name=not tag,
     )
 
 
@@ -164,12 +169,12 @@ def _already_member_error(container: CrmObject, child: Element, member: CrmObjec
     owner = member.parent
     assert owner is not None
     return ConfigRefusal(
-        Stage.STRUCTURE,
+        RefusalStage.STRUCTURE,
         f"'{member.id}' cannot be in {container.keyword} '{container.id}': it is already in {owner.keyword}"
         f" '{owner.id}'",
         child.place("id"),
-        notes=(Note(owner.written.span, f"{owner.keyword} '{owner.id}'"),),
-        about=Topic.MEMBER,
+        notes=(Note(owner.statement_as_written.span, f"{owner.keyword} '{owner.id}'"),),
+        about=RefusalTopic.MEMBER,
     )
 
 
@@ -187,9 +192,11 @@ def _member_error(
     message: str, child: Element, member: CrmObject | None, expected: str = ""
 ) -> ConfigRefusal:
     notes: tuple[Note, ...] = ()
-    if member is not None and member.written.start != child.start:
-        notes = (Note(member.written.span, f"{member.keyword} '{member.id}'"),)
-    return ConfigRefusal(Stage.STRUCTURE, message, child.place("id"), expected, notes, Topic.MEMBER)
+    if member is not None and member.statement_as_written.start != child.start:
+        notes = (Note(member.statement_as_written.span, f"{member.keyword} '{member.id}'"),)
+    return ConfigRefusal(
+        RefusalStage.STRUCTURE, message, child.place("id"), expected, notes, RefusalTopic.MEMBER
+    )
 
 
 # The `monitor` statement: an operation for a primitive that is defined elsewhere.
@@ -249,26 +256,26 @@ def attach_operation(
     """Adds the operation of a `monitor` statement to its primitive, or yields the reason why that is
     impossible."""
     name = op.get("rsc") or ""
-    owner = objects.other(name)
+    owner = objects.non_node(name)
     if owner is None:
-        if not defined_ids.unread(name):
+        if not defined_ids.is_unreadable(name):
             yield ConfigRefusal(
-                Stage.STRUCTURE,
+                RefusalStage.STRUCTURE,
                 f"monitor for unknown resource '{name}'",
                 op.place("rsc"),
-                near=defined_ids.near(name) or "",
-                missing=True,
+                suggestion=defined_ids.similar_name(name) or "",
+                is_undefined_name=True,
             )
         return
     if owner.tag != "primitive":
         message = f"monitor for '{owner.id}', which is {KINDS[owner.tag].with_article}"
-        yield ConfigRefusal(Stage.STRUCTURE, message, op.place("rsc"), "a primitive")
+        yield ConfigRefusal(RefusalStage.STRUCTURE, message, op.place("rsc"), "a primitive")
         return
     known = _operation_index(owner)
     duplicate = known.get(_operation_key(op))
     if duplicate is not None:
         yield ConfigRefusal(
-            Stage.STRUCTURE,
+            RefusalStage.STRUCTURE,
             f"'{owner.id}' already has a {op.get('name')} with interval {duplicate.get('interval')}",
             op.place("interval"),
             "a different interval",

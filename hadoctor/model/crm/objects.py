@@ -90,16 +90,17 @@ _MAX_SUGGESTION_COMPARISONS = 50_000
 class DefinedIds:
     """The ids that the statements of a text define, with their kinds.
 
-    `unread` holds the ids of statements that could not be read. References to them are not reported."""
+    `unreadable_ids` are those of statements that could not be read. References to them are not
+    reported."""
 
-    def __init__(self, kinds: Mapping[str, str], unread: Collection[str]) -> None:
+    def __init__(self, kinds: Mapping[str, str], unreadable_ids: Collection[str]) -> None:
         self._kinds = kinds
         """The tag of each object, by its id."""
-        self._unread = frozenset(unread)
+        self._unread = frozenset(unreadable_ids)
         self._left = _MAX_SUGGESTION_COMPARISONS
-        """How many more ids `near` may compare with misspelt names."""
+        """How many more ids `similar_name` may compare with misspelt names."""
 
-    def unread(self, name: str) -> bool:
+    def is_unreadable(self, name: str) -> bool:
         """Returns whether the statement with this id could not be read."""
         return name in self._unread
 
@@ -107,7 +108,7 @@ class DefinedIds:
         """Returns the tag of the object with this id, or an empty string if there is none."""
         return self._kinds.get(name, "")
 
-    def near(self, name: str) -> str | None:
+    def similar_name(self, name: str) -> str | None:
         """Returns the id of the resource that `name` is probably a misspelling of, or None."""
         self._left -= len(self._kinds)
         if self._left < 0:
@@ -129,25 +130,34 @@ _COMPILE_COST = 100
 class CrmObject:
     """An object of the crm shell: the element that a statement created, and its container."""
 
-    __slots__ = ("_firsts", "element", "id", "index", "made", "parent", "tag", "written")
+    __slots__ = (
+        "_firsts",
+        "element",
+        "element_as_created",
+        "id",
+        "index",
+        "parent",
+        "statement_as_written",
+        "tag",
+    )
 
-    def __init__(self, element: Element, id: str, tag: str, written: Element) -> None:
+    def __init__(self, element: Element, id: str, tag: str, statement_as_written: Element) -> None:
         self.element = element
-        self.made = element
+        self.element_as_created = element
         """The element that the object's own statement created. `element` differs from it if an `xml`
         statement for the container defines the member again."""
         self.id = id
         self.tag = tag
         """The kind, as a key of KINDS. For rsc_defaults and op_defaults, the element itself is a
         meta_attributes."""
-        self.written = written
+        self.statement_as_written = statement_as_written
         """The statement as it was written, for the positions in messages."""
         self.parent: CrmObject | None = None
         """The group, clone or bundle that contains the object."""
         self.index: dict[Hashable, Element] | None = None
         """A cache of the object's operations, pairs or lists, for merging further statements into it."""
         self._firsts: dict[str, str] | None = None
-        """A cache for `first`: the id of the first descendant with each tag."""
+        """A cache for `first_id`: the id of the first descendant with each tag."""
 
     @property
     def keyword(self) -> str:
@@ -157,7 +167,7 @@ class CrmObject:
     def is_node(self) -> bool:
         return self.tag == "node"
 
-    def first(self, tag: str) -> str:
+    def first_id(self, tag: str) -> str:
         """Returns the id of the first element with this tag inside the object. The result is empty if there
         is no such element or it has no id."""
         if self._firsts is None:
@@ -168,7 +178,7 @@ class CrmObject:
         return self._firsts.get(tag, "")
 
     def note_added_child(self, child: Element) -> None:
-        """Updates the cache for `first` after `child` was added behind all other children of its kind."""
+        """Updates the cache for `first_id` after `child` was added behind all other children of its kind."""
         if self._firsts is not None:
             for descendant in child.walk():
                 self._firsts.setdefault(descendant.tag, descendant.id)
@@ -205,7 +215,7 @@ class CrmObjects:
         else:
             self._non_nodes.setdefault(obj.id, obj)
 
-    def other(self, name: str) -> CrmObject | None:
+    def non_node(self, name: str) -> CrmObject | None:
         """Returns the object with this name, ignoring nodes. The shell calls all such objects resources."""
         if _WILDCARDS.isdisjoint(name):
             return self._non_nodes.get(name)
@@ -218,7 +228,7 @@ class CrmObjects:
 
     def find(self, name: str) -> CrmObject | None:
         """Returns the object of any kind with this name. Nodes are searched last."""
-        return self.other(name) or self.node(name)
+        return self.non_node(name) or self.node(name)
 
     def _match(self, pattern: str, nodes: bool) -> CrmObject | None:
         import re
@@ -366,7 +376,7 @@ class Dialect(NamedTuple):
     """Whether Master and Slave stay unchanged. crmsh 5 keeps them when it reads back its own output."""
 
     @property
-    def five(self) -> bool:
+    def is_crmsh_5_or_later(self) -> bool:
         """Returns whether the shell is crmsh 5 or later."""
         return self.crmsh.since("5")
 
@@ -379,7 +389,11 @@ class Dialect(NamedTuple):
             return text
         if not self.lists.promoted:
             return _OLD_ROLE_NAMES.get(text, text)
-        return _NEW_ROLE_NAMES.get(text, text) if self.five and not self.keeps_roles else text
+        return (
+            _NEW_ROLE_NAMES.get(text, text)
+            if self.is_crmsh_5_or_later and not self.keeps_roles
+            else text
+        )
 
 
 @lru_cache(maxsize=256)

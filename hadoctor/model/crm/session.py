@@ -21,7 +21,7 @@ from copy import copy
 from typing import NamedTuple
 
 from hadoctor.model.crm.objects import KINDS
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.derived import origin
 
@@ -83,7 +83,7 @@ class Unwrapped(NamedTuple):
     what is visible."""
     batch: bool = False
     """Whether the only wrappings are commands such as `commit`."""
-    expanded: tuple[tuple[int, bool], ...] = ()
+    shell_lines: tuple[tuple[int, bool], ...] = ()
     """The lines that pass through a POSIX shell. Each entry is a line number and whether the line is in a
     here-document."""
 
@@ -100,7 +100,7 @@ def unwrap(source: Source) -> Unwrapped:
         if masked.at is not None:
             at = _with_text(source, masked.text).span(*masked.at)
             comments = origin(at).text.startswith("#")
-            return Unwrapped(at.source, at, comments, colours, expanded=tuple(masked.expanded))
+            return Unwrapped(at.source, at, comments, colours, shell_lines=tuple(masked.expanded))
     return _unwrap_batch(source)._replace(colours=colours)
 
 
@@ -122,7 +122,9 @@ def check_shell_quoting(statement: Span, *, document: bool) -> Iterator[ConfigRe
         if match.lastgroup:
             meaning = "a variable and removes it" if match["lost"] else "the start of a comment"
             message = f"the shell takes '{match[0]}' for {meaning}"
-            yield ConfigRefusal(Stage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}")
+            yield ConfigRefusal(
+                RefusalStage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}"
+            )
 
 
 def _with_text(source: Source, text: str) -> Source:
@@ -170,7 +172,7 @@ class _MaskedText:
         self.command = False
         """Whether the current statement is on the command line of a POSIX shell."""
         self.expanded: list[tuple[int, bool]] = []
-        """The value for `Unwrapped.expanded`."""
+        """The value for `Unwrapped.shell_lines`."""
         self.text = "".join(self._lines(source.text))
 
     def _lines(self, text: str) -> Iterator[str]:

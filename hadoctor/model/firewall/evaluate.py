@@ -38,7 +38,7 @@ _UNKNOWN_FIELD_REASONS = {
     PacketField.IIF: "its interface is unknown",
     PacketField.OIF: "its interface is unknown",
     PacketField.STATE: "it is uncertain whether the connection is tracked",
-    PacketField.RETURN: "the return route is unknown",
+    PacketField.SYMMETRIC_ROUTE: "the return route is unknown",
 }
 _MAY_NOT_APPLY = "it is uncertain whether it applies"
 """The reason for an uncertain verdict if no more specific one is known."""
@@ -148,7 +148,7 @@ def _chain_verdict(step: PathStep, result: _ChainResult) -> Verdict:
         return Undecided(*result.unknown)
     # A drop is not certain if the chain may also accept the packet, or may not see it at all.
     if drops and (accepts or not step.is_certain):
-        rule, why = result.doubt or (drops, step.doubt or _MAY_NOT_APPLY)
+        rule, why = result.doubt or (drops, step.why_uncertain or _MAY_NOT_APPLY)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
 
@@ -253,8 +253,8 @@ class _TableEvaluator:
     ) -> tuple[_ChainResult, bool]:
         """Applies a verdict map. Returns the updated result, and whether evaluation certainly leaves the
         chain."""
-        if verdict_map.doubt:
-            certain, why = False, why or verdict_map.doubt
+        if verdict_map.why_uncertain:
+            certain, why = False, why or verdict_map.why_uncertain
         for element, action in verdict_map.entries:
             matches = verdict_map.matches(element, self._packet)
             if matches is False:
@@ -362,7 +362,7 @@ class PathStep(NamedTuple):
     is_certain: bool
     """Whether the packet certainly passes through the chain. For chains of an interface or a bridge this
     can be unknown."""
-    doubt: str = ""
+    why_uncertain: str = ""
     """Why it is uncertain whether the packet passes through the chain."""
 
 
@@ -438,10 +438,10 @@ def field_values(packet: Packet, step: PathStep, is_untracked: bool | None) -> F
         # action UNKNOWN and so makes the verdict uncertain anyway.
         PacketField.STATUS: "none",
         PacketField.CT_DIRECTION: ct_direction,
-        PacketField.CAST: _packet_type(packet),
+        PacketField.DESTINATION_KIND: _packet_type(packet),
         PacketField.SOURCE_TYPE: _source_type(packet),
         PacketField.DESTINATION_TYPE: _destination_type(packet),
-        PacketField.RETURN: _return_route(packet),
+        PacketField.SYMMETRIC_ROUTE: _return_route(packet),
     }
 
 
@@ -449,7 +449,11 @@ def _packet_type(packet: Packet) -> str | None:
     """Returns nft's `pkttype` of an incoming packet; None (unknown) for an outgoing one."""
     if packet.direction is Direction.OUT:
         return None
-    return "host" if packet.cast is DestinationKind.UNICAST else packet.cast.value
+    return (
+        "host"
+        if packet.destination_kind is DestinationKind.UNICAST
+        else packet.destination_kind.value
+    )
 
 
 def _source_type(packet: Packet) -> str | None:
@@ -462,8 +466,8 @@ def _source_type(packet: Packet) -> str | None:
 
 
 def _destination_type(packet: Packet) -> str:
-    if packet.cast is not DestinationKind.UNICAST:
-        return "multicast" if packet.cast is DestinationKind.MULTICAST else "broadcast"
+    if packet.destination_kind is not DestinationKind.UNICAST:
+        return "multicast" if packet.destination_kind is DestinationKind.MULTICAST else "broadcast"
     return "local" if packet.direction is Direction.IN or packet.itself else "unicast"
 
 

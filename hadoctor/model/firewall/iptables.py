@@ -281,8 +281,10 @@ def _address_type_condition(
 
 
 def match_packet_type(text: str, family: int, negated: bool) -> RuleCondition:
-    # The type that iptables calls `unicast` is called `host` in nft and in `PacketField.CAST`.
-    return _name_condition(PacketField.CAST, ["host" if text == "unicast" else text], negated)
+    # The type that iptables calls `unicast` is called `host` in nft and in `PacketField.DESTINATION_KIND`.
+    return _name_condition(
+        PacketField.DESTINATION_KIND, ["host" if text == "unicast" else text], negated
+    )
 
 
 def match_reverse_path(inverted: bool, arguments: Sequence[str]) -> RuleCondition:
@@ -290,7 +292,9 @@ def match_reverse_path(inverted: bool, arguments: Sequence[str]) -> RuleConditio
     one exists is unknown here."""
     if "--loose" in arguments:
         return UncertainCondition("the routing table is unknown")
-    return FieldCondition((PacketField.RETURN,), NameSet(frozenset({"found"}), ()), inverted)
+    return FieldCondition(
+        (PacketField.SYMMETRIC_ROUTE,), NameSet(frozenset({"found"}), ()), inverted
+    )
 
 
 # A rule of iptables: `-A CHAIN`, matches, a target (iptables(8), iptables-extensions(8)).

@@ -47,7 +47,7 @@ class Manager(NamedTuple):
 
     tool: str
     """ufw, firewalld, nft, iptables, ip6tables, iptables-legacy or ip6tables-legacy."""
-    first: bool = False
+    must_insert_first: bool = False
     """Whether a new rule has to be inserted first, because an explicit rule blocks."""
     why_impossible: str = ""
     """Why no rule of this manager can override the blocking rule; empty if one can."""
@@ -95,14 +95,14 @@ def manager_of(table: Table, rule: FirewallRule) -> Manager:
         # chains, and last the policy (number 0). So a new rule overrides the later stages, and has to come
         # first among the user's rules, but cannot override the `before` chains.
         if rule.number == 0 or rule.chain.startswith(("ufw-user", "ufw6-user", "ufw-skip")):
-            return Manager("ufw", first=rule.number != 0)
+            return Manager("ufw", must_insert_first=rule.number != 0)
         if rule.chain.startswith(("ufw-reject", "ufw6-reject", "ufw-after", "ufw6-after")):
             return Manager("ufw")
         if rule.chain.startswith(("ufw", "ufw6")):
             return Manager(
                 "ufw", why_impossible="it takes precedence over the rules of 'ufw allow'"
             )
-    return Manager(table.tool, first=True)
+    return Manager(table.tool, must_insert_first=True)
 
 
 def _firewalld_manager(table: Table, rule: FirewallRule) -> Manager | None:
@@ -332,7 +332,7 @@ class PeerFlow(NamedTuple):
 class BlockingChain(NamedTuple):
     """The base chain in which packets are blocked, with the manager of its rules."""
 
-    keeper: Manager
+    rule_manager: Manager
     """The manager of the rule that blocks."""
     table: str
     """The name of the table with its family, e.g. `inet filter`."""
@@ -349,11 +349,11 @@ class AcceptRule(NamedTuple):
     rule: Argv
     """The words of the rule, without its comment if that is `tag`."""
     tag: str
-    do: Argv = ()
+    add_command: Argv = ()
     """The command that adds the rule."""
     undo: Argv = ()
     """The command that removes the rule."""
-    done: Argv = ()
+    check_command: Argv = ()
     """A command that exits with 0 if the rule exists; empty if the tool has no such command."""
     permanent: bool = False
     """Whether the rule survives a reboot."""
@@ -408,13 +408,13 @@ def accept_rules(
 
     `zone` is the zone that applies to the packets, for blocking rules that do not tell their zone or
     policy."""
-    tool = place.keeper.tool
-    if place.keeper.why_impossible:
+    tool = place.rule_manager.tool
+    if place.rule_manager.why_impossible:
         return ()
     if tool == "ufw":
         return (_ufw_rule(flow, place, tag),)
     if tool == "firewalld":
-        scope = place.keeper.scope or (f"--zone={zone}" if zone else "")
+        scope = place.rule_manager.scope or (f"--zone={zone}" if zone else "")
         return tuple(_firewalld_rules(flow, place, scope, tag)) if scope else ()
     if tool == "nft":
         rule = _nft_rule_words(flow)
@@ -431,7 +431,7 @@ def _ufw_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:
     )
     rule: Argv = ("allow", flow.direction.value, *interface_words, "proto", flow.protocol)
     rule = (*rule, *ends, "port", flow.ports(":"))
-    position_words = ("prepend",) if place.keeper.first else ()
+    position_words = ("prepend",) if place.rule_manager.must_insert_first else ()
     do = ("ufw", *position_words, *rule, "comment", tag)
     return AcceptRule(place, rule, tag, do, ("ufw", "delete", *rule), permanent=True)
 
@@ -447,7 +447,7 @@ def _firewalld_rules(
     incoming = flow.direction is Direction.IN
     if not incoming and scope.startswith("--zone"):
         return
-    priority = f' priority="{place.keeper.priority}"' if place.keeper.priority else ""
+    priority = f' priority="{place.rule_manager.priority}"' if place.rule_manager.priority else ""
     rule = (
         f'rule{priority} family="ipv{flow.peer.family}"'
         f' {"source" if incoming else "destination"} address="{flow.peer}"'
@@ -480,7 +480,7 @@ def iptables_match(flow: PeerFlow) -> Argv:
 
 
 def _iptables_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:
-    command = (place.keeper.tool, "-w", "-t", place.table.partition(" ")[2])
+    command = (place.rule_manager.tool, "-w", "-t", place.table.partition(" ")[2])
     rule = (*iptables_match(flow), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
     do, undo, check = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
     return AcceptRule(place, rule, tag, do, undo, check)

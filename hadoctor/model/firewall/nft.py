@@ -345,18 +345,20 @@ def _parse_verdict_map(
     if isinstance(data, str):
         # The map is given by name, as `@name`.
         named = sets.get(data[1:])
-        items, uncertainty = (named.elements, named.doubt) if named else (None, "")
+        items, uncertainty = (named.elements, named.why_uncertain) if named else (None, "")
     if items is None or not isinstance(items, list | tuple):
-        return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+        return left_side.preconditions, _unknown_action("hadoctor cannot evaluate its verdict map")
     if left_side.why:
-        return left_side.needs, _unknown_action(left_side.why)
+        return left_side.preconditions, _unknown_action(left_side.why)
     family = family_of(left_side)
     entries = []
     otherwise = None
     for item in items:
         entry = _parse_map_entry(item)
         if entry is None:
-            return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+            return left_side.preconditions, _unknown_action(
+                "hadoctor cannot evaluate its verdict map"
+            )
         value, action = entry
         # The key `*` is the catch-all entry of the map.
         if value == "*":
@@ -364,9 +366,13 @@ def _parse_verdict_map(
             continue
         key = parse_element(value, left_side.fields, family)
         if key is None:
-            return left_side.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
+            return left_side.preconditions, _unknown_action(
+                "hadoctor cannot evaluate its verdict map"
+            )
         entries.append((key, action))
-    return left_side.needs, VerdictMap(left_side.fields, tuple(entries), otherwise, uncertainty)
+    return left_side.preconditions, VerdictMap(
+        left_side.fields, tuple(entries), otherwise, uncertainty
+    )
 
 
 def _parse_map_entry(item: Any) -> tuple[Any, Action] | None:

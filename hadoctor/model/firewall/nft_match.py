@@ -28,7 +28,7 @@ _ADDRESS_FIELDS = (PacketField.SADDR, PacketField.DADDR)
 _NAME_FIELDS = (
     PacketField.IIF,
     PacketField.OIF,
-    PacketField.CAST,
+    PacketField.DESTINATION_KIND,
     PacketField.SOURCE_TYPE,
     PacketField.DESTINATION_TYPE,
     PacketField.STATE,
@@ -49,7 +49,7 @@ class NamedSet(NamedTuple):
 
     elements: tuple[Any, ...]
     """The elements, as in nft's JSON."""
-    doubt: str = ""
+    why_uncertain: str = ""
     """Why the set may have other elements than those listed; empty if it cannot."""
 
 
@@ -75,7 +75,7 @@ class NamedSets:
 
 def family_of(left: LeftSide) -> int:
     """Returns the address family, 4 or 6, that the left side of a match requires; 4 if it requires none."""
-    for precondition in left.needs:
+    for precondition in left.preconditions:
         if isinstance(precondition, FieldCondition) and precondition.fields == (
             PacketField.FAMILY,
         ):
@@ -89,7 +89,7 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
     if not isinstance(statement, dict):
         return [UncertainCondition("hadoctor cannot evaluate the match")]
     left = parse_left_side(statement.get("left"))
-    tests = list(left.needs)
+    tests = list(left.preconditions)
     if left.why:
         return [*tests, UncertainCondition(left.why)]
     op, right = statement.get("op", "=="), statement.get("right")
@@ -98,14 +98,14 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
     if isinstance(right, str) and right.startswith("@"):
         named = sets.get(right[1:])
         values = sets.pool(right[1:], left.fields, family)
-        if named is not None and named.doubt:
+        if named is not None and named.why_uncertain:
             # The set may have further elements, so only a hit among the listed ones is certain, and only if
             # the match is not negated and the element has no limit of its own.
             hit_is_uncertain = negated or any(map(_is_metered, named.elements))
             listed = (
                 None if values is None or hit_is_uncertain else FieldCondition(left.fields, values)
             )
-            return [*tests, UncertainCondition(named.doubt, listed)]
+            return [*tests, UncertainCondition(named.why_uncertain, listed)]
     elif op in ("<", ">", "<=", ">="):
         values = _comparison_range(op, right, left.fields, family)
     else:
@@ -190,7 +190,7 @@ def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> El
 
 def parse_component(item: Any, field: PacketField, family: int) -> Component | None:
     """Parses one value in the notation of `field`, or returns None if it cannot be read."""
-    if field is PacketField.RETURN:
+    if field is PacketField.SYMMETRIC_ROUTE:
         # nft's JSON writes `exists` and `missing` after a `fib` lookup as true and false.
         return {False: "missing", True: "found"}.get(item) if isinstance(item, bool) else None
     if field in _FIELD_KEYWORDS:
@@ -208,7 +208,7 @@ def parse_component(item: Any, field: PacketField, family: int) -> Component | N
 def _parse_name(item: Any, field: PacketField) -> str | None:
     if not isinstance(item, str):
         return None
-    if field is PacketField.CAST:
+    if field is PacketField.DESTINATION_KIND:
         return _PACKET_TYPE_ALIASES.get(item, item)
     if field in (PacketField.IIF, PacketField.OIF):
         # A backslash escapes a star that is part of the name. `NameSet` would take that star for a
@@ -250,7 +250,7 @@ class LeftSide(NamedTuple):
     comparison. For example, `udp dport` requires a udp packet."""
 
     fields: tuple[PacketField, ...]
-    needs: tuple[RuleCondition, ...] = ()
+    preconditions: tuple[RuleCondition, ...] = ()
     """The preconditions: the match only applies to packets that fulfil them."""
     why: str = ""
     """Why the match cannot be evaluated from the packet's headers; `fields` is then empty."""
@@ -266,7 +266,7 @@ _META_FIELDS = {
     "iif": PacketField.IIF,
     "oifname": PacketField.OIF,
     "oif": PacketField.OIF,
-    "pkttype": PacketField.CAST,
+    "pkttype": PacketField.DESTINATION_KIND,
 }
 _PAYLOAD_FIELDS = {
     ("ip", "saddr"): PacketField.SADDR,
@@ -297,7 +297,9 @@ def parse_left_side(left: Any) -> LeftSide:
         # The match masks single bits of a field, which is not evaluated. The field's preconditions are
         # kept: a packet that lacks the field certainly does not match.
         operand = parse_left_side(body[0]) if not _is_bitmask(body[0]) else LeftSide(())
-        return LeftSide((), operand.needs, operand.why or "it checks single bits of a field")
+        return LeftSide(
+            (), operand.preconditions, operand.why or "it checks single bits of a field"
+        )
     if not isinstance(body, dict):
         return LeftSide((), why=f"hadoctor cannot evaluate '{kind}'")
     if kind == "meta":
@@ -330,7 +332,7 @@ def _parse_concat(parts: list[Any]) -> LeftSide:
             else parse_left_side(part)
         )
         fields += operand.fields
-        preconditions += operand.needs
+        preconditions += operand.preconditions
         why = why or operand.why
     return LeftSide(() if why else tuple(fields), tuple(preconditions), why)
 
@@ -377,5 +379,5 @@ def _parse_fib(result: str, flags: object) -> LeftSide:
     if result == "type" and "saddr" in names:
         return LeftSide((PacketField.SOURCE_TYPE,))
     if result in ("oif", "oifname") and {"saddr", "iif"} <= names:
-        return LeftSide((PacketField.RETURN,))
+        return LeftSide((PacketField.SYMMETRIC_ROUTE,))
     return LeftSide((), why="the routing table is unknown")

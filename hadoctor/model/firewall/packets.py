@@ -68,7 +68,7 @@ class Packet(NamedTuple):
     interface: str = ""
     """The incoming or outgoing interface; empty if unknown."""
     state: ConnectionState = ConnectionState.NEW
-    cast: DestinationKind = DestinationKind.UNICAST
+    destination_kind: DestinationKind = DestinationKind.UNICAST
     """Whether the destination is a single host, a multicast group or a broadcast address."""
     returns: bool | None = None
     """For an incoming packet: whether the route back to its sender uses the same interface."""
@@ -161,7 +161,7 @@ class Host(NamedTuple):
 class PeerConnection(NamedTuple):
     """Both addresses of a link to a peer, and the interface between them."""
 
-    own: Literal
+    local_address: Literal
     """The local address."""
     peer: Literal
     interface: str
@@ -183,11 +183,11 @@ def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
         for connection in connections:
             traffic += _unicast_packets(corosync, link, connection, service)
             group = group_addresses.get(link.number)
-            if group and group.family == connection.own.family:
+            if group and group.family == connection.local_address.family:
                 traffic += _group_packets(link, connection, group, service)
         if connections and corosync.transport != "knet":
             # udpu and udp also send to the node itself, over the loopback interface (see above).
-            local = connections[0].own
+            local = connections[0].local_address
             traffic += _unicast_packets(
                 corosync, link, PeerConnection(local, local, LOOPBACK, True, ITSELF), service
             )
@@ -249,7 +249,7 @@ def packet_pair(
         Direction.IN,
         protocol,
         connection.peer,
-        connection.own,
+        connection.local_address,
         from_port,
         to_port,
         connection.interface,
@@ -261,7 +261,7 @@ def packet_pair(
     yield Packet(
         Direction.OUT,
         protocol,
-        connection.own,
+        connection.local_address,
         connection.peer,
         from_port,
         to_port,
@@ -299,7 +299,7 @@ def _group_addresses(corosync: Corosync) -> dict[int, Literal]:
     such addresses."""
     if corosync.transport != "udp":
         return {}
-    by_port = {claim.port: claim.what for claim in multicast_groups(corosync)}
+    by_port = {claim.port: claim.address for claim in multicast_groups(corosync)}
     return {link.number: by_port[link.port] for link in corosync.links if link.port in by_port}
 
 
@@ -317,7 +317,7 @@ def _group_packets(
         # An outgoing packet goes to the group rather than to one peer. Without the peer's name it is equal
         # for all peers, so that `packets` keeps it only once.
         peer = packet.peer if packet.direction is Direction.IN else ""
-        yield packet._replace(destination=group, cast=kind, peer=peer)
+        yield packet._replace(destination=group, destination_kind=kind, peer=peer)
 
 
 # The traffic of other parts of a cluster: the services that a configuration may use, with their

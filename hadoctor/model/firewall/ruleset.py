@@ -39,12 +39,12 @@ class PacketField(Enum):
     """dnat or snat: whether an address was rewritten."""
     CT_DIRECTION = auto()
     """The direction within a tracked connection: original or reply."""
-    CAST = auto()
+    DESTINATION_KIND = auto()
     """The packet type by its link layer address: host, multicast or broadcast."""
     SOURCE_TYPE = auto()
     """The type of the source address by the routing table: local, unicast, multicast, broadcast …"""
     DESTINATION_TYPE = auto()
-    RETURN = auto()
+    SYMMETRIC_ROUTE = auto()
     """found or missing: whether there is a route back to the sender through the same interface."""
 
 
@@ -79,12 +79,16 @@ class UncertainCondition(NamedTuple):
     """A condition that only the kernel can evaluate."""
 
     why: str
-    enough: FieldCondition | None = None
+    sufficient_condition: FieldCondition | None = None
     """A condition that makes the match certain if it holds, e.g. that a changing set contains the address
     at this moment."""
 
     def holds(self, values: FieldValues) -> bool | None:
-        return True if self.enough is not None and self.enough.holds(values) else None
+        return (
+            True
+            if self.sufficient_condition is not None and self.sufficient_condition.holds(values)
+            else None
+        )
 
 
 RuleCondition = FieldCondition | UncertainCondition
@@ -119,7 +123,7 @@ class VerdictMap(NamedTuple):
     """The keys of the map, each with its action."""
     otherwise: Action | None = None
     """The action of the catch-all key `*`, if there is one."""
-    doubt: str = ""
+    why_uncertain: str = ""
     """Why the list of entries is uncertain."""
 
     def matches(self, element: Element, values: FieldValues) -> bool | None:
@@ -179,13 +183,16 @@ class RuleSet(NamedTuple):
     tables: tuple[Table, ...] = ()
     blind: tuple[str, ...] = ()
     """The reasons why some rules of the node could not be read."""
-    unseen: tuple[str, ...] = ()
+    tables_hidden_from_iptables: tuple[str, ...] = ()
     """The tables that iptables cannot show, but nft may."""
 
     @property
     def doubts(self) -> tuple[str, ...]:
         """Returns why rules of the node may be missing here. No packet is certain to be accepted then."""
-        return (*self.blind, *(f"iptables cannot show table {label}" for label in self.unseen))
+        return (
+            *self.blind,
+            *(f"iptables cannot show table {label}" for label in self.tables_hidden_from_iptables),
+        )
 
     @property
     def rules(self) -> tuple[FirewallRule, ...]:
@@ -212,7 +219,12 @@ def combine_rulesets(*parts: RuleSet) -> RuleSet:
         if table.tool != "nft" or table.label not in iptables_labels
     )
     nft_labels = {table.label for table in tables if table.tool == "nft"}
-    unseen = tuple(label for part in parts for label in part.unseen if label not in nft_labels)
+    unseen = tuple(
+        label
+        for part in parts
+        for label in part.tables_hidden_from_iptables
+        if label not in nft_labels
+    )
     return RuleSet(tables, tuple(why for part in parts for why in part.blind), unseen)
 
 

@@ -244,9 +244,9 @@ class RetiredAgent(NamedTuple):
     """Why an agent is deprecated or removed, and what replaces it."""
 
     why: str
-    instead: str = ""
+    successor: str = ""
     """The full name of the successor."""
-    gone: str = ""
+    removed_in: str = ""
     """The Pacemaker release that removed the agent; `0` if no current release has it."""
     shared: frozenset[str] = frozenset()
     """The parameters that mean the same in the successor. Set only if changing the type is enough to
@@ -304,9 +304,9 @@ class DroppedFeatures(NamedTuple):
     """The keys are full names; a key that ends with `/` matches all agents that begin with it."""
     classes: Mapping[str, str] = {}
     file_systems: Mapping[str, str] = {}
-    doubts: Mapping[str, str] = {}
+    uncertain_agents: Mapping[str, str] = {}
     """The agents that may or may not work, which their name does not tell, each with the reason."""
-    unlisted: str = ""
+    kind_without_list: str = ""
     """The kind of agents for which there is no complete list, if any."""
 
     def replacement_for(self, agent: str) -> str | None:
@@ -349,31 +349,31 @@ _DROPPED = {
         },
         classes=dict.fromkeys(("lsb", "service"), "a systemd unit or an OCF agent"),
         file_systems={"ocfs2": "GFS2"},
-        doubts={
+        uncertain_agents={
             "ocf:suse:SAPHanaController": "it must come from SAPHanaSR-angi, not from the"
             " classic SAPHanaSR-ScaleOut"
         },
     ),
     # fence-agents.spec of OpenELA: el9 has every agent of el8.
-    "rhel9": DroppedFeatures(unlisted="resource agents"),
+    "rhel9": DroppedFeatures(kind_without_list="resource agents"),
     # "Considerations in adopting RHEL 10": the Resilient Storage Add-On is removed.
     "rhel10": DroppedFeatures(
         agents={"ocf:pacemaker:controld": "", "ocf:heartbeat:lvmlockd": ""},
         file_systems={"gfs2": ""},
-        unlisted=_ALL_AGENT_KINDS,
+        kind_without_list=_ALL_AGENT_KINDS,
     ),
     # The files in the packages resource-agents, pacemaker-resource-agents, cluster-glue and
     # fence-agents*, compared with the release before.
     "debian12": DroppedFeatures(_without_replacement("ocf:pacemaker:", "SystemHealth pingd")),
     "debian13": DroppedFeatures(
         _without_replacement("ocf:pacemaker:", "o2cb"),
-        doubts={
+        uncertain_agents={
             "stonith:fence_zvmip": "it needs the package fence-agents-zvm, which fence-agents does"
             " not install"
         },
     ),
-    "ubuntu24.04": DroppedFeatures(unlisted=_ALL_AGENT_KINDS),
-    "ubuntu26.04": DroppedFeatures(unlisted=_ALL_AGENT_KINDS),
+    "ubuntu24.04": DroppedFeatures(kind_without_list=_ALL_AGENT_KINDS),
+    "ubuntu26.04": DroppedFeatures(kind_without_list=_ALL_AGENT_KINDS),
 }
 _BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
 """The Debian release whose agents each release of Proxmox VE has."""

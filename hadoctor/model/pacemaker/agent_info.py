@@ -28,7 +28,7 @@ GUEST_AGENTS = frozenset({"VirtualDomain", "Xen", "lxc", "docker", "podman"})
 
 def agent_metadata(resource: Resource) -> Agent | None:
     """Returns the meta-data of the resource's agent; None if the agent is unknown."""
-    return resource.facts
+    return resource.agent_metadata
 
 
 def is_agent(resource: Resource, *names: str) -> bool:
@@ -183,7 +183,7 @@ class FloatingAddress:
 def floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:
     """Returns the floating IP addresses of a configuration, except those whose parameters depend on
     rules."""
-    return pacemaker.once(_find_floating_addresses)
+    return pacemaker.cached(_find_floating_addresses)
 
 
 def _find_floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:

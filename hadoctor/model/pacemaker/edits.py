@@ -46,7 +46,7 @@ def set_value(element: Element, attribute: str, text: str) -> Edit | None:
     """Sets an attribute to a new value. In crm text, the value can also be a word without a name, such as
     a score or a role."""
     value = element.attributes.get(attribute)
-    if value is None or not value.written:
+    if value is None or not value.is_in_text:
         return None
     span = Span(element.source, value.start, value.end)
     escaped = _escape(element, text)
@@ -101,7 +101,7 @@ def is_repeated_name(setting: Setting) -> bool:
     The shell then stores one pair with the first name and the last value. So the value lies outside the
     span of the pair, and an edit of that span would leave the second occurrence behind."""
     value, pair = setting.pair.attributes.get("value"), setting.pair
-    return value is not None and value.written and not pair.start <= value.start <= pair.end
+    return value is not None and value.is_in_text and not pair.start <= value.start <= pair.end
 
 
 def remove(element: Element) -> Edit | None:
@@ -247,7 +247,7 @@ def _as_byte_text(text: str) -> str:
 def remove_attribute(element: Element, name: str) -> Edit | None:
     """Removes an attribute that is written with its name, and the blank before it."""
     value = element.attributes.get(name)
-    if value is None or not value.written or value.name_start < 0:
+    if value is None or not value.is_in_text or value.name_start < 0:
         return None
     source, text = element.source, element.source.text
     if is_xml(element) and not is_xml_file(source):

@@ -151,7 +151,7 @@ class FenceDevice:
     @property
     def disabled(self) -> bool:
         """Returns whether the device has target-role=Stopped, so that the fencer does not use it."""
-        if self.resource.meta_depends("target-role"):
+        if self.resource.meta_depends_on_rule("target-role"):
             return False
         role = self.resource.meta("target-role")
         return role is not None and (role.value or "").lower() == "stopped"
@@ -172,7 +172,7 @@ class DeviceTimeout(NamedTuple):
     milliseconds: int | None
     """None if a rule decides, or if the value is not a positive time."""
     setting: Setting | None
-    own: bool
+    is_device_parameter: bool
     """Whether the timeout is a parameter of the device, which overrides the cluster property."""
 
 
@@ -181,7 +181,7 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
     off = setting_text(pacemaker.property("fencing-action")) in ("off", "poweroff")
     name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
     if device.depends(name):
-        return DeviceTimeout(name, None, None, own=True)
+        return DeviceTimeout(name, None, None, is_device_parameter=True)
     if (parameter := device.param(name)) is not None:
         text = setting_text(parameter)
         if device.target.before(values.SIGNED_TIMES_SINCE):
@@ -189,12 +189,15 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
             # number.
             text = re.split(r"(?<=\d)\D", text)[0]
         return DeviceTimeout(
-            name, values.milliseconds(text, device.target) or None, parameter, own=True
+            name,
+            values.milliseconds(text, device.target) or None,
+            parameter,
+            is_device_parameter=True,
         )
     milliseconds, setting = fencing_timeout(pacemaker) or (None, None)
     # The first spelling is the name that the target release prefers.
     name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
-    return DeviceTimeout(name, milliseconds, setting, own=False)
+    return DeviceTimeout(name, milliseconds, setting, is_device_parameter=False)
 
 
 def has_two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
@@ -246,7 +249,7 @@ class HostMap(NamedTuple):
 
     entries: tuple[HostMapEntry, ...]
     """The pairs in the order of the text. If a node has several, the last one applies."""
-    lost: tuple[str, ...]
+    ignored_words: tuple[str, ...]
     """Words that the fencer ignores, as they are not pairs."""
 
     @property
@@ -336,7 +339,7 @@ def commas_between_pairs(text: str) -> Iterator[tuple[int, int]]:
 
 def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
     """Returns the property stonith-watchdog-timeout if it is set and not 0, or if a rule may set it."""
-    conditional = pacemaker.depends("fencing-watchdog-timeout")
+    conditional = pacemaker.rule_dependent_setting("fencing-watchdog-timeout")
     if conditional is not None:
         return conditional
     setting = pacemaker.property("fencing-watchdog-timeout")
@@ -352,7 +355,7 @@ def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
 def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
     """Returns the milliseconds that a fencing action may take (60 s by default), and the property that sets
     them. Returns None if a rule decides."""
-    if pacemaker.depends("fencing-timeout") is not None:
+    if pacemaker.rule_dependent_setting("fencing-timeout") is not None:
         return None
     setting = pacemaker.property("fencing-timeout")
     milliseconds = (
@@ -391,8 +394,8 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
         return
     nodes = NodeNames(pacemaker, corosync)
     # Bans can only be judged if all nodes are known.
-    all_bans = bans(pacemaker, nodes.members) if nodes.complete else {}
-    members = set(nodes.members) if nodes.complete else set()
+    all_bans = bans(pacemaker, nodes.members) if nodes.knows_all_nodes else {}
+    members = set(nodes.members) if nodes.knows_all_nodes else set()
     candidates: list[UnusableDevice] = []
     # The nodes that the usable devices can fence.
     covered: set[str] = set()
@@ -415,7 +418,7 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
         targets = candidate.device.targets
         if covered and (targets is None or targets <= covered):
             continue  # Other devices can fence its nodes.
-        if nodes.complete and targets and not any(map(nodes.has, targets)):
+        if nodes.knows_all_nodes and targets and not any(map(nodes.has, targets)):
             continue  # Its nodes no longer exist, which rule FEN010 reports.
         yield candidate
 

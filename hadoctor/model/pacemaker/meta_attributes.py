@@ -57,7 +57,7 @@ def belongs_to_operations(name: str) -> bool:
 class UnmetRequirement(NamedTuple):
     """A meta attribute of a clone whose value the agent does not accept."""
 
-    need: CloneRequirement
+    requirement: CloneRequirement
     """What the agent requires."""
     setting: Setting | None
     """The meta attribute as it is set; None if the default applies."""
@@ -70,14 +70,14 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     clone = resource.clone
     if clone is None or clone.kind == "bundle":
         return
-    for requirement in resource.traits.needs:
+    for requirement in resource.agent_traits.needs:
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
         waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
         if (
             waived
             or resource.own_params.depends(requirement.waived_by)
-            or any(map(clone.meta_depends, names))
+            or any(map(clone.meta_depends_on_rule, names))
         ):
             continue
         setting = clone.meta(names[0]) or clone.meta(names[1])

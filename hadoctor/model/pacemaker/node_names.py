@@ -29,17 +29,19 @@ class NodeNames:
         }
         """The nodes that run corosync. The keys are their names in lower case, the values their names as
         written."""
-        self.complete = pacemaker.whole and bool(self.members)
+        self.knows_all_nodes = pacemaker.whole and bool(self.members)
         """Whether `members` certainly holds all nodes that run corosync."""
         if corosync is not None and corosync.reads_nodelist:
             named, unnamed = corosync_names(corosync)
             for key, listed in named.items():
                 self.members.setdefault(key, listed.label)
-            self.complete = self.complete or (pacemaker.whole and not unnamed)
+            self.knows_all_nodes = self.knows_all_nodes or (pacemaker.whole and not unnamed)
         self.remote: dict[str, str] = {}
         """Remote nodes and guests."""
         self._bundles = [
-            resource.id.lower() for resource in pacemaker.top if resource.kind == "bundle"
+            resource.id.lower()
+            for resource in pacemaker.top_level_resources
+            if resource.kind == "bundle"
         ]
         for node in pacemaker.nodes:
             if not node.is_member and node.name and not self._is_replica(node.name.lower()):
@@ -47,7 +49,7 @@ class NodeNames:
         self.connected: dict[str, str] = {}
         """The remote nodes that have a connection resource, as opposed to guests. They are fenced like
         members."""
-        for name, connected in pacemaker.once(_remote_nodes):
+        for name, connected in pacemaker.cached(_remote_nodes):
             self.remote[name.lower()] = name
             if connected:
                 self.connected[name.lower()] = name
@@ -66,7 +68,7 @@ class NodeNames:
         bundle, _, number = name.rpartition("-")
         return bundle in self._bundles and re.fullmatch("[0-9]+", number) is not None
 
-    def near(self, name: str) -> str | None:
+    def similar_name(self, name: str) -> str | None:
         """Returns the node that was probably meant: `name` is its short or full host name, or has a
         typo."""
         from hadoctor.source import suggest
@@ -148,7 +150,7 @@ class NodeLists(NamedTuple):
 
     cib: dict[str, CibNode]
     corosync: dict[str, links.NodelistNode]
-    nameless: list[links.NodelistNode]
+    unidentified_nodes: list[links.NodelistNode]
     """Nodes in corosync.conf whose name only the node itself knows, and whose ID is not in the CIB."""
 
     def renamed(self, name: str) -> links.NodelistNode | None:
@@ -169,7 +171,9 @@ class NodeLists(NamedTuple):
         return [
             node
             for name, node in self.cib.items()
-            if not self.nameless and name not in self.corosync and self.renamed(name) is None
+            if not self.unidentified_nodes
+            and name not in self.corosync
+            and self.renamed(name) is None
         ]
 
 
@@ -196,6 +200,6 @@ def node_lists(corosync: Corosync, pacemaker: Pacemaker) -> NodeLists | None:
 def cib_nodeid(node: CibNode) -> int | None:
     """Returns the node's ID in the CIB if it is a number. Older clusters have UUIDs."""
     value = node.element.attributes.get("id")
-    text = value.text if value is not None and value.written else ""
+    text = value.text if value is not None and value.is_in_text else ""
     # A node ID has 32 bits, so a much longer number cannot be one.
     return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None

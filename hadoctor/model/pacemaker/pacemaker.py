@@ -58,7 +58,7 @@ class Pacemaker:
         notation: str,
         partial: bool = False,
         sure: bool = True,
-        translated: bool = False,
+        has_legacy_schema: bool = False,
         hidden: HiddenParts = HiddenParts.NOTHING,
     ) -> None:
         self.configuration = configuration
@@ -72,13 +72,13 @@ class Pacemaker:
         self.sure = sure
         """Whether all statements were understood. If not, the objects that they define seem to be
         missing."""
-        self.translated = translated
+        self.has_legacy_schema = has_legacy_schema
         """Whether Pacemaker translates the CIB from a schema before 3.0 when it reads it."""
         self.hidden = hidden
         """The parts that the text does not show, if it is the output of pcs."""
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
-    def once(self, derive: Callable[[Pacemaker], T]) -> T:
+    def cached(self, derive: Callable[[Pacemaker], T]) -> T:
         """Returns `derive(self)`. The result is cached, so all rules share one call."""
         if derive not in self._derived:
             self._derived[derive] = derive(self)
@@ -153,14 +153,14 @@ class Pacemaker:
         """Returns the names under which the release reads a cluster property, in order of precedence."""
         from hadoctor.model.pacemaker.options import spellings
 
-        return spellings(name, self.target, translated=self.translated)
+        return spellings(name, self.target, translated=self.has_legacy_schema)
 
     def property(self, name: str) -> Setting | None:
         """Returns the effective setting of a cluster property, under whichever of its names it is set."""
         settings = map(self.properties.get, self.spellings(name))
         return next((setting for setting in settings if setting is not None), None)
 
-    def depends(self, name: str) -> Setting | None:
+    def rule_dependent_setting(self, name: str) -> Setting | None:
         """Returns the first setting of a cluster property if a `<rule>` decides its value; otherwise
         None."""
         names = [spelling for spelling in self.spellings(name) if self.properties.depends(spelling)]
@@ -195,7 +195,7 @@ class Pacemaker:
         missing part of the configuration."""
         from hadoctor.model.pacemaker import values
 
-        if self.depends("fencing-enabled") is not None:
+        if self.rule_dependent_setting("fencing-enabled") is not None:
             return None
         setting = self.fencing_enabled_setting
         if setting is None:
@@ -221,7 +221,7 @@ class Pacemaker:
     # Resources
 
     @cached_property
-    def top(self) -> tuple[Resource, ...]:
+    def top_level_resources(self) -> tuple[Resource, ...]:
         """Returns the top-level resources in the order of the CIB."""
         return tuple(
             Resource(child, None, self.find, self.rsc_defaults)
@@ -233,7 +233,7 @@ class Pacemaker:
     def resources(self) -> dict[str, Resource]:
         """Returns all resources by their id, including those inside groups, clones and bundles."""
         by_id: dict[str, Resource] = {}
-        for outermost in self.top:
+        for outermost in self.top_level_resources:
             for resource in outermost.walk():
                 by_id.setdefault(resource.id, resource)
         return by_id
@@ -376,7 +376,7 @@ class Sample(Pacemaker):
             notation=original.notation,
             partial=original.partial,
             sure=original.sure,
-            translated=original.translated,
+            has_legacy_schema=original.has_legacy_schema,
             hidden=original.hidden,
         )
         self._whole = original
@@ -389,7 +389,7 @@ class Sample(Pacemaker):
 
 def sample(pacemaker: Pacemaker) -> Pacemaker:
     """Returns the sample of a configuration; the configuration itself if it has no similar resources."""
-    return pacemaker.once(_build_sample)
+    return pacemaker.cached(_build_sample)
 
 
 EachResource = Annotated[Pacemaker, sample]

@@ -165,7 +165,10 @@ def make_exclusion_test(
     excluded += sorted(reserved)
     # In the colocation graph, a path from `(a, "stay.")` to `(b, "stay>")` means that a must run with b.
     # See `Vertex` in relations.py.
-    graph, ends = pacemaker.once(ConstraintGraphs).together, [(id_, "stay>") for id_ in excluded]
+    graph, ends = (
+        pacemaker.cached(ConstraintGraphs).mandatory_colocations,
+        [(id_, "stay>") for id_ in excluded],
+    )
 
     def is_excluded(resource: Resource) -> bool:
         if resource.top.kind == "bundle" or len(excluded) > MAX_BANNED_RESOURCES:
@@ -219,7 +222,7 @@ class ConstraintPair(NamedTuple):
 
 def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all colocations without `node-attribute`, except for tags and
-    templates. Call it through `pacemaker.once`, which caches the result."""
+    templates. Call it through `pacemaker.cached`, which caches the result."""
     by_node = (
         colocation
         for colocation in pacemaker.colocations
@@ -230,7 +233,7 @@ def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
 
 def order_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all order constraints, except for tags and templates. Call it through
-    `pacemaker.once`, which caches the result."""
+    `pacemaker.cached`, which caches the result."""
     return tuple(_resolve_pairs(pacemaker, pacemaker.orders))
 
 
@@ -252,7 +255,7 @@ def stickiness(resource: Resource) -> list[int]:
     name = "resource-stickiness"
     return [
         0
-        if primitive.meta_depends(name)
+        if primitive.meta_depends_on_rule(name)
         else values.score(setting_text(primitive.meta(name)) or "0") or 0
         for primitive in resource.primitives()
     ]

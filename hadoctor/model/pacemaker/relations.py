@@ -80,12 +80,12 @@ class ConstraintGraphs:
         return order_graph(self._pacemaker, ("mandatory",))
 
     @cached_property
-    def together(self) -> Graph:
+    def mandatory_colocations(self) -> Graph:
         """Returns the graph of the colocations with a score of INFINITY."""
         return colocation_graph(self._pacemaker)
 
     @cached_property
-    def near(self) -> Graph:
+    def positive_colocations(self) -> Graph:
         """Returns the graph of the colocations with any score above 0."""
         return colocation_graph(self._pacemaker, 1)
 
@@ -116,7 +116,7 @@ def colocation_graph(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> 
         for dependent, primary in constraint_pairs(colocation):
             if _is_unpromoted_or_stopped(dependent.role) or _is_unpromoted_or_stopped(primary.role):
                 continue
-            graph.between(
+            graph.add_edges(
                 ((resource.id, "stay.") for resource in resolve(dependent.name)),
                 ((resource.id, "stay>") for resource in resolve(primary.name)),
                 colocation,
@@ -212,7 +212,7 @@ def _add_order_edges(
     ancestors = {
         outer.id for resource in later for outer in resource.lineage if outer is not resource
     }
-    graph.between(
+    graph.add_edges(
         ((resource.id, first_action + ".") for resource in earlier if resource.id not in ancestors),
         ((resource.id, then_action + ">") for resource in later),
         order,
@@ -273,7 +273,7 @@ class Graph:
     def __init__(self) -> None:
         self.edges: dict[Vertex, list[Edge]] = {}
         self._sets = 0
-        """The number of extra vertices that `between` has added."""
+        """The number of extra vertices that `add_edges` has added."""
 
     def add(self, start: Vertex, end: Vertex, constraint: Constraint | None = None) -> None:
         self.edges.setdefault(start, []).append(Edge(end, constraint))
@@ -334,7 +334,7 @@ class Graph:
             vertex = previous
             if vertex == start:
                 break
-        # The extra vertices of `between` have no name. A resource has several vertices in a row, but is
+        # The extra vertices of `add_edges` have no name. A resource has several vertices in a row, but is
         # listed once.
         names = [name for name, _ in reversed(vertices) if name]
         ids = [name for i, name in enumerate(names) if i == 0 or name != names[i - 1]]
@@ -368,7 +368,7 @@ class Graph:
                     self.add(enter, (child.id, phase + ">"))
                     self.add((child.id, phase + "."), leave)
 
-    def between(
+    def add_edges(
         self, starts: Iterable[Vertex], ends: Iterable[Vertex], constraint: Constraint
     ) -> None:
         """Adds edges from all `starts` to all `ends`. If there are several of both, the edges go through

@@ -108,7 +108,7 @@ class Resource:
         )
 
     @cached_property
-    def facts(self) -> agents.Agent | None:
+    def agent_metadata(self) -> agents.Agent | None:
         """Returns the meta-data of the agent; None if the agent is unknown."""
         agent = self.agent
         if agent is None:
@@ -116,7 +116,7 @@ class Resource:
         return agents.agent(agent.class_, agent.provider or "", agent.type)
 
     @property
-    def traits(self) -> Traits:
+    def agent_traits(self) -> Traits:
         """Returns how the agent must be configured, beyond what its meta-data say."""
         return traits(self.agent.original if self.agent else "")
 
@@ -169,7 +169,7 @@ class Resource:
                 return setting
         return self._defaults.get(name)
 
-    def meta_depends(self, name: str) -> bool:
+    def meta_depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` of the configuration decides the value of a meta attribute."""
         if self._defaults.depends(name):
             return True
@@ -219,7 +219,7 @@ class Resource:
             for container in clone.element.all("docker", "podman", "rkt")
         ):
             return True
-        if clone.meta_depends("promotable"):
+        if clone.meta_depends_on_rule("promotable"):
             return None
         setting = clone.meta("promotable")
         return setting is not None and values.boolean(setting.value or "") is True

@@ -220,7 +220,7 @@ class ConfiguredOperation:
         return self.element.span
 
     @property
-    def added(self) -> bool:
+    def is_added_by_shell(self) -> bool:
         """Returns whether the shell added the operation from the agent's meta-data, so that it is not in
         the text."""
         return self.element.end <= self.element.start

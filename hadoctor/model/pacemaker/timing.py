@@ -31,12 +31,12 @@ class ActionTimeout(NamedTuple):
     resource: Resource
     action: str
     milliseconds: int
-    written: str | None
+    configured_text: str | None
     """The timeout as written; None if the default of 20s applies."""
     source: str
     """Where the timeout comes from: `op`, `op_defaults` or `default`."""
     operation: ConfiguredOperation | None
-    advised: int | None
+    advised_milliseconds: int | None
     """The milliseconds that the agent recommends; None if unknown. If the vendor's guide recommends less
     and the timeout meets that, the guide's value."""
     default: Setting | None = None
@@ -77,14 +77,16 @@ class TimeoutCache:
 def action_timeouts(pacemaker: Pacemaker, resource: Resource) -> tuple[ActionTimeout, ...]:
     """Returns the timeout of each action that is configured or that the cluster always runs. Timeouts that
     depend on a rule are left out."""
-    return pacemaker.once(TimeoutCache).of(resource)
+    return pacemaker.cached(TimeoutCache).of(resource)
 
 
 def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
     """Returns whether pcs adds operations that are unknown here: it adds those that the agent recommends,
     but hadoctor lacks the agent's meta-data."""
     return (
-        pacemaker.notation == "pcs" and resource.facts is None and not _is_system_service(resource)
+        pacemaker.notation == "pcs"
+        and resource.agent_metadata is None
+        and not _is_system_service(resource)
     )
 
 
@@ -92,7 +94,7 @@ def _known_operations(pacemaker: Pacemaker, resource: Resource) -> Iterable[Conf
     """Returns the operations of a resource, except the placeholder for the monitor that pcs adds for an
     unknown agent."""
     if _has_unknown_operations(pacemaker, resource):
-        return (operation for operation in resource.operations if not operation.added)
+        return (operation for operation in resource.operations if not operation.is_added_by_shell)
     return resource.operations
 
 
@@ -142,7 +144,7 @@ def _action_timeout(
     recommended = recommended_timeout(resource, name, operation)
     # A timeout that follows the vendor's guide is long enough, even if the agent's meta-data recommend
     # more.
-    for action, vendor_timeout in resource.traits.timeouts:
+    for action, vendor_timeout in resource.agent_traits.timeouts:
         if action == name and milliseconds >= vendor_timeout:
             recommended = min(recommended or vendor_timeout, vendor_timeout)
     return ActionTimeout(
@@ -251,10 +253,10 @@ class ShortTimeout(NamedTuple):
 
     allowed: ActionTimeout
     """The timeout that the configuration allows the action."""
-    need: int
+    needed_milliseconds: int
     """The milliseconds that the action needs."""
     unit: bool = False
-    """Whether `need` is the time that systemd allows, instead of the agent's recommendation."""
+    """Whether `needed_milliseconds` is the time that systemd allows, not the agent's recommendation."""
 
 
 def describe_short_timeouts(
@@ -265,13 +267,11 @@ def describe_short_timeouts(
     timeout = worst.allowed
     ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *group))]
     authority = "systemd allows" if worst.unit else "the agent recommends"
-    recommendation = f"{authority} {format_milliseconds(worst.need)}"
-    if timeout.written is None:
+    recommendation = f"{authority} {format_milliseconds(worst.needed_milliseconds)}"
+    if timeout.configured_text is None:
         return f"{describe_missing_timeout(ids, timeout.action, pacemaker)}, {recommendation}"
     where = " (op_defaults)" if timeout.source == "op_defaults" else ""
-    return (
-        f"{quoted(ids)}: {timeout.action} timeout is '{timeout.written}'{where}, {recommendation}"
-    )
+    return f"{quoted(ids)}: {timeout.action} timeout is '{timeout.configured_text}'{where}, {recommendation}"
 
 
 def describe_missing_timeout(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
@@ -296,7 +296,7 @@ def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]
             timeout.resource.id
             if timeout.source == "op"
             else timeout.at
-            if timeout.written
+            if timeout.configured_text
             else timeout.source
         )
         groups.setdefault(key, []).append(short)
@@ -330,7 +330,7 @@ class Threshold(NamedTuple):
 
 def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
     """Returns the failure-timeout of a resource in milliseconds, 0 for never; None if a rule decides."""
-    if resource.meta_depends("failure-timeout"):
+    if resource.meta_depends_on_rule("failure-timeout"):
         return None
     setting = resource.meta("failure-timeout")
     return (cached_interval((setting.value if setting else "") or "0", pacemaker.target)) or 0
@@ -367,7 +367,7 @@ def _meta_settings(
         by_pair[id(default.pair)] = (default, [])
     for resource in pacemaker.services:
         setting = resource.meta(name)
-        if setting is not None and not resource.meta_depends(name):
+        if setting is not None and not resource.meta_depends_on_rule(name):
             by_pair.setdefault(id(setting.pair), (setting, []))[1].append(resource)
     for setting, resources in by_pair.values():
         if resources or not pacemaker.services:

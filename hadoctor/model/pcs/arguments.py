@@ -323,7 +323,7 @@ class CorosyncConfs:
         self.addresses: dict[str, Word] = {}
         """The default address of each node, from `pcs host auth`."""
 
-    def last(self, invocation: Invocation) -> list[CorosyncConf]:
+    def latest_file(self, invocation: Invocation) -> list[CorosyncConf]:
         """Returns a list with the most recent file. If the text has not set up a cluster, the list is empty
         and the command is recorded as not checked."""
         if not self.written:
@@ -334,7 +334,7 @@ class CorosyncConfs:
     def last_or_excerpt(self, invocation: Invocation) -> CorosyncConf:
         """Returns the most recent file, or else the partial one. This suits commands whose names and values
         can be checked without the rest of the file."""
-        for conf in self.last(invocation):
+        for conf in self.latest_file(invocation):
             return conf
         at = command_name_span(invocation)
         self.excerpt = self.excerpt or CorosyncConf(at, Word(UNKNOWN, at), corosync_2=False)

@@ -62,11 +62,11 @@ _HELP_OPTIONS = ("--help", "-h", "--fullhelp", "--version")
 
 
 class MisspeltError(NotUnderstoodError):
-    """No release of pcs knows a word, but `near` is a similar valid word."""
+    """No release of pcs knows a word, but `suggestion` is a similar valid word."""
 
-    def __init__(self, why: str, word: Word, near: str) -> None:
+    def __init__(self, why: str, word: Word, suggestion: str) -> None:
         super().__init__(why, word.at)
-        self.near = near
+        self.suggestion = suggestion
 
 
 def unexpected_word(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError:

@@ -9,7 +9,7 @@ from typing import NamedTuple, get_args
 
 from hadoctor.finding import Note, Unchecked
 from hadoctor.model.pcs.arguments import IMPLIED, CorosyncConfs, NotUnderstoodError
-from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError, suggest
 from hadoctor.syntax.element import Budget, Element, Value
 from hadoctor.syntax.pcs import Expression, PcsPair, RuleError, Word, parse_expression
@@ -46,9 +46,9 @@ class OldForm(NamedTuple):
 
     at: Span
     what: str
-    gone: str
+    removed_in: str
     """The first release series that rejects the form, such as `0.10`."""
-    instead: str
+    new_form: str
     """The new form, as messages show it."""
     replacement: str = ""
     """The words that a fix can put in place of `at`. It is empty if there is no simple replacement."""
@@ -156,14 +156,18 @@ class Cib:
         define it, or if it has none of the given `tags`."""
         resource = self.find(name.text, *RESOURCES)
         if resource is None:
-            self.missing(name, "resource", RESOURCES)
+            self.report_undefined(name, "resource", RESOURCES)
         elif tags and resource.tag not in tags:
             self.refuse(f"'{name.text}' is a {resource.tag}, not a {' or '.join(tags)}", name.at)
             return None
         return resource
 
-    def missing(
-        self, name: Word, what: str, tags: Sequence[str], about: Topic = Topic.REFERENCE
+    def report_undefined(
+        self,
+        name: Word,
+        what: str,
+        tags: Sequence[str],
+        about: RefusalTopic = RefusalTopic.REFERENCE,
     ) -> None:
         """Records an error for a name that the text does not define. Elements with one of `tags` are
         candidates for a suggestion, and `what` is their description in the message."""
@@ -173,7 +177,14 @@ class Cib:
         at = self.source.span(name.value.start, name.value.end)
         message = f"unknown {what} '{name.text}'"
         self.notices.refusals.append(
-            ConfigRefusal(Stage.STRUCTURE, message, at, about=about, near=near, missing=True)
+            ConfigRefusal(
+                RefusalStage.STRUCTURE,
+                message,
+                at,
+                about=about,
+                suggestion=near,
+                is_undefined_name=True,
+            )
         )
 
     def duplicate_location(self, element: Element) -> Element | None:
@@ -189,9 +200,11 @@ class Cib:
             raise TooLargeError("too large: too many commands search a long list")
         return element.children
 
-    def refuse(self, message: str, at: Span, about: Topic | None = None) -> None:
+    def refuse(self, message: str, at: Span, about: RefusalTopic | None = None) -> None:
         """Records an error that every release of pcs reports."""
-        self.notices.refusals.append(ConfigRefusal(Stage.STRUCTURE, message, at, about=about))
+        self.notices.refusals.append(
+            ConfigRefusal(RefusalStage.STRUCTURE, message, at, about=about)
+        )
 
     def references_to(self, name: str) -> list[Element]:
         """Returns the elements that refer to an id, a node name or a node address."""
@@ -335,7 +348,7 @@ def require_constraint_resource(cib: Cib, name: Word) -> Word:
     """Returns the name of a resource or tag in a constraint, and records an error if the text does not
     define it."""
     if cib.find(name.text, "tag", *RESOURCES) is None:
-        cib.missing(name, "resource", ("tag", *RESOURCES), Topic.CONSTRAINT)
+        cib.report_undefined(name, "resource", ("tag", *RESOURCES), RefusalTopic.CONSTRAINT)
     return name
 
 
@@ -344,7 +357,7 @@ def require_element(cib: Cib, name: Word, what: str, *tags: str) -> Element | No
     define it."""
     element = cib.find(name.text, *tags)
     if element is None:
-        cib.missing(name, what, tags, Topic.REFERENCE)
+        cib.report_undefined(name, what, tags, RefusalTopic.REFERENCE)
     return element
 
 
@@ -362,14 +375,16 @@ def explain_later_definitions(
     """Yields the errors, with a more precise message for each missing name that a later command creates."""
     for refusal in refusals:
         later = (
-            cib.find(refusal.at.text.strip("'\""), "tag", *RESOURCES) if refusal.missing else None
+            cib.find(refusal.at.text.strip("'\""), "tag", *RESOURCES)
+            if refusal.is_undefined_name
+            else None
         )
         if later is None or later.start < refusal.at.start:
             yield refusal
         else:
             message = f"'{later.id}' is used before the command that creates it"
             yield refusal._replace(
-                message=message, near="", notes=(Note(later.place("id"), "created here"),)
+                message=message, suggestion="", notes=(Note(later.place("id"), "created here"),)
             )
 
 
@@ -420,7 +435,7 @@ def match_releases(targets: Targets) -> Targets:
 
 def rejected_forms(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]:
     """Returns the forms that this release of pcs rejects, without duplicates."""
-    return tuple(dict.fromkeys(form for form in forms if pcs.since(form.gone)))
+    return tuple(dict.fromkeys(form for form in forms if pcs.since(form.removed_in)))
 
 
 def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
@@ -429,7 +444,7 @@ def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | N
     that pcs."""
     if not forms or not targets.pcs.assumed:
         return None
-    first_rejecting = min(release(form.gone) for form in forms)
+    first_rejecting = min(release(form.removed_in) for form in forms)
     pcs = [target for target in PCS_TARGETS.values() if target.series < first_rejecting][-1]
     if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_FOR_PCS[pcs.name]:
         return None

@@ -24,7 +24,7 @@ from hadoctor.model.pcs.cib import (
     targets_accepting,
 )
 from hadoctor.model.pcs.commands.cluster import ensure_node
-from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, parse_commands
@@ -54,7 +54,7 @@ class LoadedPcs(NamedTuple):
     targets: Targets
     """The releases that the commands were read for."""
     undone: tuple[UndoneCommand, ...]
-    understood: bool
+    is_fully_parsed: bool
     """Whether all commands that change the configuration were run."""
 
 
@@ -91,13 +91,17 @@ def _run_commands(
                 # `handled` is the handler and the command without its name.
                 handled[0](cib, handled[1])
         except MisspeltError as error:
-            unreadable.append(ConfigRefusal(Stage.SYNTAX, error.why, error.at, near=error.near))
+            unreadable.append(
+                ConfigRefusal(RefusalStage.SYNTAX, error.why, error.at, suggestion=error.suggestion)
+            )
         except NotUnderstoodError as error:
             skipped.append(Unchecked(f"a command was not understood: {error.why}", error.at))
     _add_nodes(cib)
     # The handlers have already reported unknown names, with messages of their own.
     schema = schema_version_text(newest_schema(targets.pacemaker))
-    invalid = (error for error in validate(cib.configuration, schema) if not error.missing)
+    invalid = (
+        error for error in validate(cib.configuration, schema) if not error.is_undefined_name
+    )
     refusals = [
         *unreadable,
         *explain_later_definitions(cib, cib.notices.refusals),
@@ -133,7 +137,7 @@ def _check_cut_off_rule(command: Invocation) -> ConfigRefusal | None:
         return None
     at = comment._replace(end=comment.start + match.end())
     message = f"the shell takes '{match[0]}' for the start of a comment"
-    return ConfigRefusal(Stage.SYNTAX, message, at, f"\\{match[0]}")
+    return ConfigRefusal(RefusalStage.SYNTAX, message, at, f"\\{match[0]}")
 
 
 def _add_nodes(cib: Cib) -> None:

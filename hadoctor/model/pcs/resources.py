@@ -20,7 +20,7 @@ from hadoctor.model.pcs.arguments import (
     split_at_keywords,
 )
 from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm, stored_role
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
@@ -152,7 +152,7 @@ def _refuse_contradictions(cib: Cib, values: Iterable[PcsPair]) -> None:
     for name, value, at in values:
         if seen.setdefault(name.text, value.text) != value.text:
             message = f"'{name.text}' is given twice, with different values"
-            cib.refuse(message, at, Topic.SYNTAX)
+            cib.refuse(message, at, RefusalTopic.SYNTAX)
 
 
 def is_fence_device(resource: Element) -> bool:
@@ -250,7 +250,9 @@ def place_in_group(
     neighbour = None if neighbour_name is None else cib.named(neighbour_name)
     if neighbour_name and neighbour and cib.parent(neighbour) is not group:
         cib.refuse(
-            f"'{neighbour_name.text}' is not in group '{group.id}'", neighbour_name.at, Topic.MEMBER
+            f"'{neighbour_name.text}' is not in group '{group.id}'",
+            neighbour_name.at,
+            RefusalTopic.MEMBER,
         )
         neighbour = None
     for primitive in primitives:

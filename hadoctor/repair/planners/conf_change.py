@@ -60,7 +60,7 @@ class ConfChange(NamedTuple):
     after: bytes
     needs: Needs
     corosync: Target
-    first: tuple[Action, ...] = ()
+    preparations: tuple[Action, ...] = ()
     """The actions that the nodes need before they can use the new file."""
 
     def on(self, cluster: ClusterContext) -> Install:
@@ -82,20 +82,20 @@ def conf_test(path: str, corosync: Target) -> Argv:
 def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Part]:
     """Yields the parts of a procedure that changes the file while all nodes are members."""
     if cluster.proxmox:
-        yield from script(cluster, *change.first).lines if change.first else ()
+        yield from script(cluster, *change.preparations).lines if change.preparations else ()
         yield from diff_lines(PROXMOX_CONF, TextEdit(change.before, change.after))
         yield from _proxmox_lines(cluster, change) if change.before != change.after else ()
         if change.needs >= Needs.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
     applied = activate(cluster, change.needs, change.on(cluster))
-    yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.first, *applied)
+    yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.preparations, *applied)
 
 
 def change_offline(cluster: ClusterContext, change: ConfChange) -> Script:
     """Returns the script that changes the file and starts the cluster, if corosync runs on no node."""
     down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
-    return script(cluster, down, *change.first, change.on(cluster), start)
+    return script(cluster, down, *change.preparations, change.on(cluster), start)
 
 
 def peer_copy(cluster: ClusterContext, corosync: Target) -> Install:

@@ -372,7 +372,7 @@ def _start_here(context: Context, fixed: ConfFix, cluster: ClusterContext) -> It
     """Yields a rollout that starts only this node. Nodes that started before the mistake keep running, if
     the gate finds that the corrected file fits their settings."""
     change = _change(context, fixed, Needs.NOTHING, cluster)
-    if cluster.peers and not change.first:
+    if cluster.peers and not change.preparations:
         local = (cluster.local,)
         actions = Require(Need.DOWN, local), change.on(cluster), Start(local, cluster.units)
         yield Script((), script(cluster, *actions).rollout)

@@ -237,7 +237,7 @@ def _sbd_objection(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) ->
         return f"cannot check the SBD disks: {disks.why}"
     if not disks.disks:
         return _UNPROTECTED
-    if not disks.enough:
+    if not disks.has_usable_majority:
         lost = next(disk for disk in disks.disks if disk.trouble)
         return f"sbd cannot use '{lost.path}': {lost.trouble}"
     return ""
@@ -248,7 +248,7 @@ def raise_start_timeout(
     context: Context, services: Services, settings: SbdFile, disks: SbdDisks | Unknown
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
-    disk = None if isinstance(disks, Unknown) else disks.first
+    disk = None if isinstance(disks, Unknown) else disks.first_readable
     wait = settings.sbd.delay(disk.msgwait if disk is not None else None)
     if not cures or not wait or not services.systemd:
         return
@@ -315,7 +315,7 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
     cures = tuple(cure for cure in context.findings if cure.finding.data in blank)
     if not cures:
         return
-    timeout = disks.first.watchdog if disks.first is not None else _DEFAULT_TIMEOUT
+    timeout = disks.first_readable.watchdog if disks.first_readable else _DEFAULT_TIMEOUT
     paths = [disk.path for disk in blank]
     checks = (Expect(cluster.nodes, ("test", "-b", path)) for path in paths)
     write = Execute((cluster.local,), sbd_create(paths, timeout, 2 * timeout))  # msgwait
@@ -402,7 +402,7 @@ def correct_headers(
         delay = settings.sbd.delay(2 * timeout) or 0
         if delay > (settings.sbd.delay(disks.usable[0].msgwait) or 0):
             preparation += _allow_delay(context, delay, pacemaker, services, cluster)
-    cluster = cluster._replace(tied=True)  # with SBD, `restart_all` uses no maintenance mode
+    cluster = cluster._replace(needs_running_corosync=True)  # SBD rules out maintenance mode
     rewrite = script(
         cluster,
         Require(Need.MEMBERS, cluster.nodes),
@@ -530,7 +530,7 @@ def raise_properties(
     cluster: ClusterContext,
 ) -> Repairs:
     """Raises the cluster properties with which Pacemaker does not wait long enough for SBD."""
-    sbd, disk = settings.sbd, None if isinstance(disks, Unknown) else disks.first
+    sbd, disk = settings.sbd, None if isinstance(disks, Unknown) else disks.first_readable
     short = tuple(cure for cure in context.with_code("FEN006") if cure.finding.fix)
     watchdog_seconds = sbd.watchdog_timeout // 1000 if short else 0
     waits = [*_raise_timeouts(pacemaker, watchdog_seconds, disk.msgwait if disk else 0)]

@@ -109,7 +109,7 @@ def _unblock(
     openings = finder.openings(passable)
     steps = [*_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
     if steps:
-        names = " and ".join(dict.fromkeys(new.place.keeper.tool for new in openings))
+        names = " and ".join(dict.fromkeys(new.place.rule_manager.tool for new in openings))
         # FW003 and FW004 report rules that miss these packets, so they are fixed once all packets pass.
         related = {"FW003", "FW004"} if not stuck else set()
         yield context.repair(
@@ -131,7 +131,8 @@ def _unblock(
 def _risk(opened: list[AcceptRule], steps: list[Step]) -> str:
     written = any(isinstance(step, WriteFile) for step in steps)
     lasting = written or all(
-        rule.permanent or (rule.place.keeper.tool == "firewalld" and rule.done) for rule in opened
+        rule.permanent or (rule.place.rule_manager.tool == "firewalld" and rule.check_command)
+        for rule in opened
     )
     return "" if lasting else "the rules are lost at the next reboot"
 
@@ -150,9 +151,9 @@ class _RuleFinder:
     def stuck(self, packet: Packet) -> Iterator[FinalRule]:
         (flow,) = group_flows([packet])
         for place, rule in blocking_chains(self._rules, packet):
-            why = place.keeper.why_impossible
+            why = place.rule_manager.why_impossible
             if not why and not self._opening(place, flow):
-                why = f"no rule that {place.keeper.tool} can add would help"
+                why = f"no rule that {place.rule_manager.tool} can add would help"
             if why:
                 yield FinalRule(place, rule, why)
 
@@ -170,7 +171,7 @@ class _RuleFinder:
         return list(dict.fromkeys(rules))
 
     def _opening(self, place: BlockingChain, flow: PeerFlow) -> tuple[AcceptRule, ...]:
-        tool = place.keeper.tool
+        tool = place.rule_manager.tool
         if tool == "ufw":
             new_gate = self._new_to_ufw(flow)
             return accept_rules(place, new_gate, tag=self._tag(flow)) if new_gate else ()
@@ -198,7 +199,7 @@ class _RuleFinder:
         )
 
     def _zone(self, place: BlockingChain, flow: PeerFlow) -> str:
-        if place.keeper.scope:
+        if place.rule_manager.scope:
             return ""
         listed = self._run("firewall-cmd", "--list-all-zones")
         default = self._run("firewall-cmd", "--get-default-zone")
@@ -208,20 +209,20 @@ class _RuleFinder:
         return zone.name if zone else ""
 
     def _is_active(self, rule: AcceptRule) -> bool:
-        result = self._run(*rule.done)
+        result = self._run(*rule.check_command)
         return not isinstance(result, Unknown) and result.ok
 
 
 def _steps(opened: list[AcceptRule]) -> Iterator[Step]:
     for rule in opened:
-        if rule.place.keeper.tool == "nft":
+        if rule.place.rule_manager.tool == "nft":
             yield NftRule(rule.place.table, rule.place.chain, rule.rule, rule.tag)
         else:
-            yield Run(rule.do, rule.undo, rule.done, tuple(_written_files(rule)))
+            yield Run(rule.add_command, rule.undo, rule.check_command, tuple(_written_files(rule)))
 
 
 def _written_files(rule: AcceptRule) -> Iterator[str]:
-    tool = rule.place.keeper.tool
+    tool = rule.place.rule_manager.tool
     if tool == "ufw":
         yield from managers.UFW_RULE_FILES
     elif tool == "firewalld" and rule.permanent:
@@ -319,7 +320,7 @@ def boot_file_steps(
 
 def _boot_tool(rule: AcceptRule, firewall: Firewall) -> str:
     """Returns the tool that restores a rule at boot: without `-legacy` if plain iptables is that variant."""
-    tool = rule.place.keeper.tool
+    tool = rule.place.rule_manager.tool
     shown = firewall.iptables or firewall.ip6tables
     if tool.endswith("-legacy") and shown and "(nf_tables)" not in shown[:200]:
         return tool.removesuffix("-legacy")
@@ -379,7 +380,7 @@ def _manual_steps(
     place: BlockingChain, rule: FirewallRule, why: str, flows: tuple[PeerFlow, ...]
 ) -> Iterator[str]:
     peers = list(dict.fromkeys(str(flow.peer) for flow in flows))
-    tool = place.keeper.tool
+    tool = place.rule_manager.tool
     if "fail2ban" in why:
         yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
         yield "$ fail2ban-client reload"
@@ -387,7 +388,7 @@ def _manual_steps(
     elif "crowdsec" in why:
         yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
         yield "Then add the nodes to a CrowdSec allowlist."
-    elif tool == "ufw" and place.keeper.why_impossible:
+    elif tool == "ufw" and place.rule_manager.why_impossible:
         path = "/etc/ufw/before.rules" if flows[0].peer.family == 4 else "/etc/ufw/before6.rules"
         yield f"Add to {path}, before that rule:"
         yield from (
@@ -398,11 +399,10 @@ def _manual_steps(
         yield "ufw already has these rules, but they come too late. Move them to the top:"
         yield "$ ufw status numbered"
         for flow in flows:
-            (accept,) = accept_rules(
-                place._replace(keeper=place.keeper._replace(first=True)), flow, tag=f"{TAG}:FW001"
-            )
+            manager = place.rule_manager._replace(must_insert_first=True)
+            (accept,) = accept_rules(place._replace(rule_manager=manager), flow, tag=f"{TAG}:FW001")
             yield sh("$ {}", accept.undo)
-            yield sh("$ {}", accept.do)
+            yield sh("$ {}", accept.add_command)
     elif tool == "firewalld" and "panic" in why:
         yield "$ firewall-cmd --panic-off"
     elif tool == "firewalld":
@@ -518,11 +518,11 @@ def _range(low: int, high: int) -> str:
 def _allow_ports(
     table: Table, rule: FirewallRule, flows: tuple[PeerFlow, ...]
 ) -> Iterator[Command]:
-    place = BlockingChain(manager_of(table, rule), rule.table, rule.chain)
-    place = place._replace(keeper=place.keeper._replace(why_impossible="", first=False))
+    manager = manager_of(table, rule)._replace(why_impossible="", must_insert_first=False)
+    place = BlockingChain(manager, rule.table, rule.chain)
     for flow in flows:
         for accept in accept_rules(place, flow, tag=f"{TAG}:FW002"):
-            yield sh("{}", accept.do)
+            yield sh("{}", accept.add_command)
 
 
 def _is_by_service(manager: Manager, units: FirewallUnits | Unknown) -> bool:

@@ -617,7 +617,7 @@ class _HostsEdit:
         }
 
     def _is_wrong(self, name: str, node: NodelistNode, literal: Literal, right: Literal) -> bool:
-        if literal.loopback or self._known.denied(node, literal):
+        if literal.loopback or self._known.is_ruled_out(node, literal):
             return True
         owners = self._known.owners().get(literal)
         if owners and node.position not in owners:

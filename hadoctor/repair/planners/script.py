@@ -165,7 +165,7 @@ def activate(cluster: ClusterContext, needs: Needs, *changes: Action) -> tuple[A
 
 
 def restart_each(cluster: ClusterContext, nodes: tuple[str, ...]) -> tuple[Action, ...]:
-    if cluster.tied:
+    if cluster.needs_running_corosync:
         return tuple(drain_restart(cluster, node) for node in nodes)
     return _in_maintenance(cluster, *(WhileStopped((node,), cluster.units) for node in nodes))
 
@@ -191,7 +191,8 @@ def unmask(cluster: ClusterContext, unit: str) -> Action:
 
 def _in_maintenance(cluster: ClusterContext, *stops: Action) -> tuple[Action, ...]:
     """Wraps stops in maintenance mode, if the resources can keep running through them."""
-    return (InMaintenance(stops),) if cluster.pacemaker and not cluster.tied else stops
+    can_run_on = cluster.pacemaker and not cluster.needs_running_corosync
+    return (InMaintenance(stops),) if can_run_on else stops
 
 
 SET_PATH = sh("f={}", CONF)
@@ -314,7 +315,7 @@ class ShellWriter(NamedTuple):
             yield sh("corosync-cfgtool -R")
         elif isinstance(action, Start) and self.by_pcsd and _is_remote(action, self.cluster.local):
             # pcs gives up after a minute, which SBD_DELAY_START can exceed.
-            timeout = [f"--request-timeout={_TIMEOUT}"] * self.cluster.tied
+            timeout = [f"--request-timeout={_TIMEOUT}"] * self.cluster.needs_running_corosync
             yield sh("pcs cluster start {}", [*action.nodes, *timeout])
         elif isinstance(action, Start):
             yield self._on(action.nodes, sh("systemctl start -- {}", action.units))

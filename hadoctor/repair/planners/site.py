@@ -37,7 +37,7 @@ class ClusterContext(NamedTuple):
     pacemaker: bool = False  # whether it is installed and in use
     device: bool = False
     """Whether the cluster has a quorum device."""
-    tied: bool = False
+    needs_running_corosync: bool = False
     """Whether sbd or one of COROSYNC_AGENTS runs: services then cannot run on while corosync restarts."""
     proxmox: bool = False
     shell: Shell = Shell.CRM
@@ -121,7 +121,7 @@ class ClusterContext(NamedTuple):
             and stack.pacemaker_installed
             and stack.pacemaker_used,
             device=device,
-            tied=sbd
+            needs_running_corosync=sbd
             or any(
                 resource.agent.lower().endswith(COROSYNC_AGENTS) for resource in state.resources
             ),

@@ -110,7 +110,7 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     refuse(filter(None, [_why_blocked(run, sessions)]))
     judge, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
     if run.open:
-        return judge.rest(run._replace(state=RunState.UNDOING))._replace(objections=())
+        return judge.predict_remainder(run._replace(state=RunState.UNDOING))._replace(objections=())
     refuse((*_unfinished_runs(sessions), *judge.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")

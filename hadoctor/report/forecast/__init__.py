@@ -42,7 +42,7 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
 
 def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Reported]]]:
     for title, findings in (
-        ("new findings", forecast.added),
+        ("new findings", forecast.new_findings),
         ("resolved findings", forecast.removed),
     ):
         if shown := [
@@ -66,11 +66,11 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
     document = {
         "format": PLAN.mark,
         "change": forecast.change,
-        "against": forecast.against,
+        "against": forecast.compared_with,
         "outcome": forecast.outcome.word,
         **{program: _module(program).document(part) for program, part in forecast.parts.items()},
         "findings": {
-            "added": list(map(_finding_object, forecast.added)),
+            "added": list(map(_finding_object, forecast.new_findings)),
             "removed": list(map(_finding_object, forecast.removed)),
         },
     }
@@ -79,7 +79,9 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
 
 
 def write_markdown(forecast: Forecast, stream: TextIO) -> None:
-    lines = [f"### Plan for {code_span(forecast.change)} against {code_span(forecast.against)}"]
+    lines = [
+        f"### Plan for {code_span(forecast.change)} against {code_span(forecast.compared_with)}"
+    ]
     for program, part in forecast.parts.items():
         lines += "", *_module(program).markdown(part)
     for title, findings in _findings(forecast, infos=False):

@@ -56,7 +56,7 @@ def _rows(actions: Iterable[PredictedAction], cause: ActionCause | None, limit: 
     row."""
     places: dict[tuple[ActionKind, str, bool, str], list[str]] = {}
     for action in actions:
-        later = cause is not None and action in cause.later
+        later = cause is not None and action in cause.later_actions
         places.setdefault((action.kind, action.resource, later, action.to), []).append(action.node)
     names: dict[tuple[ActionKind, str, str], list[str]] = {}
     for (kind, resource, later, to), nodes in places.items():
@@ -98,7 +98,7 @@ def _edits(effects: Effects) -> list[ConfigurationEdit]:
 def _headline(prediction: PacemakerPrediction) -> Piece:
     number = len({edit for commit in prediction.commits for edit in _edits(commit)})
     summary = _summarize_actions(prediction.actions)
-    if deferred := _summarize_actions(prediction.deferred.actions):
+    if deferred := _summarize_actions(prediction.effects_after_maintenance.actions):
         summary = f"{summary or 'nothing happens now'}; after maintenance {deferred}"
     if prediction.rejected or prediction.unknown:
         head = (
@@ -141,8 +141,7 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
     elif losses and all(loss.survived for loss in losses):
         yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
     for loss in (loss for loss in losses if not loss.survived):
-        # `prediction.survived` has the nodes whose loss the cluster survived before the change.
-        as_before = "" if loss.node in (prediction.survived or ()) else " (as before)"
+        as_before = "" if loss.node in (prediction.losses_survived_before or ()) else " (as before)"
         if loss.unchecked:
             yield "warning", f"loss of {loss.node}: not checked: {loss.unchecked}"
             continue
@@ -178,10 +177,12 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
         ]
     for cause in (cause for commit in prediction.commits for cause in commit.causes):
         yield from _cause_lines(cause, limit)
-    if prediction.deferred.causes:
+    if prediction.effects_after_maintenance.causes:
         yield from ([], [("warning", f"{_DEFERRED}:")])
         yield from (
-            line for cause in prediction.deferred.causes for line in _cause_lines(cause, limit)
+            line
+            for cause in prediction.effects_after_maintenance.causes
+            for line in _cause_lines(cause, limit)
         )
     harmless = _harmless_edits(prediction)
     if harmless:
@@ -201,7 +202,9 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
 def _harmless_edits(prediction: PacemakerPrediction) -> list[ConfigurationEdit]:
     """Returns the edits that cause no action, neither now nor after maintenance ends."""
     causes = (
-        cause for effects in (*prediction.commits, prediction.deferred) for cause in effects.causes
+        cause
+        for effects in (*prediction.commits, prediction.effects_after_maintenance)
+        for cause in effects.causes
     )
     acting = {edit for cause in causes for edit in cause.edits}
     edits = (edit for commit in prediction.commits for edit in commit.harmless)
@@ -255,7 +258,10 @@ def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
             f" {f'{code_span(format_location(note.at))} ' if note.at else ''}{code_span(note.text)}"
         )
     causes = [cause for commit in prediction.commits for cause in commit.causes]
-    for title, group in (("", causes), (f"{_DEFERRED.capitalize()}:", prediction.deferred.causes)):
+    for title, group in (
+        ("", causes),
+        (f"{_DEFERRED.capitalize()}:", prediction.effects_after_maintenance.causes),
+    ):
         if group:
             yield from ("", title, "") if title else ("",)
             cells = (row for cause in group for row in _cells(cause))
@@ -302,7 +308,7 @@ def document(prediction: PacemakerPrediction) -> dict[str, Any]:
         "program": prediction.program or None,
         "actions": list(map(_action_object, prediction.actions)),
         "commits": list(map(_effects_object, prediction.commits)),
-        "after_maintenance": _effects_object(prediction.deferred),
+        "after_maintenance": _effects_object(prediction.effects_after_maintenance),
         "pending": list(map(_action_object, prediction.pending)),
         "rejected": list(map(_remark_object, prediction.rejected)),
         "unknown": list(map(_remark_object, prediction.unknown)),
@@ -313,8 +319,8 @@ def document(prediction: PacemakerPrediction) -> dict[str, Any]:
                 "node": loss.node,
                 "survived": None if loss.unchecked else loss.survived,
                 "survived_before": None
-                if prediction.survived is None
-                else loss.node in prediction.survived,
+                if prediction.losses_survived_before is None
+                else loss.node in prediction.losses_survived_before,
                 "down": [down._asdict() for down in loss.down],
             }
             for loss in losses

@@ -288,9 +288,9 @@ class Row(NamedTuple):
     """The ids of the clones that this row also represents."""
     heading: bool = False
     """Whether this is a group, of which only the members have cells."""
-    inner: bool = False
+    is_nested: bool = False
     """Whether the resource is inside a group or bundle, and therefore indented."""
-    ties: tuple[str, ...] = ()
+    constraints: tuple[str, ...] = ()
     """The constraints of the resource as text."""
     lines: tuple[str, ...] = ()
     """The CSS classes of each segment of a constraint line in this row."""
@@ -329,7 +329,9 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
     for _, start, end, style in sorted(spans):
         _draw_line(lanes, start, end, style)
     return [
-        row._replace(ties=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane))
+        row._replace(
+            constraints=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane)
+        )
         for n, row in enumerate(table_rows)
     ]
 
@@ -364,7 +366,7 @@ def _row(resource: Resource) -> Row:
         (clone.id,) if clone else (),
         heading=resource.kind == "group",
         # `clone` is the parent or None, so the two only differ if the parent is not a clone.
-        inner=parent is not clone,
+        is_nested=parent is not clone,
     )
 
 
@@ -436,7 +438,7 @@ def _sort_resources(
             dependents.setdefault(primary, []).append(dependent)
     # `waiting` is a stack, with the fence devices at the bottom so that they come last. `path` follows the
     # prerequisites depth first.
-    waiting = sorted(pacemaker.top, key=lambda resource: resource.is_fencing)[::-1]
+    waiting = sorted(pacemaker.top_level_resources, key=lambda resource: resource.is_fencing)[::-1]
     seen: set[Resource] = set()
     while waiting:
         path = [] if (first := waiting.pop()) in seen else [first]

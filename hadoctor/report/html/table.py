@@ -131,7 +131,11 @@ def _table_row(
             title=f"Findings about {row.id}",
             aria_label=f"{worst.word} findings",
         )
-    more = [f"{len(row.ties) - MAX_CONSTRAINTS} more"] if row.ties[MAX_CONSTRAINTS:] else []
+    more = (
+        [f"{len(row.constraints) - MAX_CONSTRAINTS} more"]
+        if row.constraints[MAX_CONSTRAINTS:]
+        else []
+    )
     head = tag(
         "th",
         *(tag("i", class_=line) for line in row.lines),
@@ -140,14 +144,14 @@ def _table_row(
         _mark("em", cells.status),
         flag,
         " ",
-        tag("small", "; ".join((row.kind, *row.ties[:MAX_CONSTRAINTS], *more))),
+        tag("small", "; ".join((row.kind, *row.constraints[:MAX_CONSTRAINTS], *more))),
         scope="row",
     )
     marks = (
         _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY_CELL
         for column in columns
     )
-    return tag("tr", head, *marks, class_="group" if row.heading else "inner" * row.inner)
+    return tag("tr", head, *marks, class_="group" if row.heading else "inner" * row.is_nested)
 
 
 def _mark(element: str, mark: Mark | None) -> Html:

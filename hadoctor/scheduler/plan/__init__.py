@@ -50,11 +50,11 @@ class Forecast(NamedTuple):
 
     change: str
     """The name of the input that has the change."""
-    against: str
+    compared_with: str
     """The name of the current configuration, with which the change is compared."""
     parts: dict[str, ForecastPart]
     """By program: `pacemaker` or `corosync`."""
-    added: tuple[Reported, ...] = ()
+    new_findings: tuple[Reported, ...] = ()
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()
     """The findings that only the current configuration has."""

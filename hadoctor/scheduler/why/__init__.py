@@ -315,7 +315,7 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
         )
     tops = [
         top
-        for top in cluster.pacemaker.top
+        for top in cluster.pacemaker.top_level_resources
         if not all(primitive.is_fencing for primitive in top.primitives())
     ]
     if running := [top.id for top in tops if name in nodes_of(top, cluster.outcome.now)]:

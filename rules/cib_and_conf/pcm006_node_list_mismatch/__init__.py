@@ -15,4 +15,4 @@ def comparable_node_lists(corosync: Corosync, pacemaker: Pacemaker) -> NodeLists
     """Returns the nodes of both files, or None if they cannot be compared. That includes the case that the
     names of some nodes are unknown, which PCM032 reports."""
     compared = node_lists(corosync, pacemaker)
-    return None if compared is None or compared.nameless else compared
+    return None if compared is None or compared.unidentified_nodes else compared

@@ -86,9 +86,9 @@ def node_not_in_corosync(
     compared = node_lists(corosync, pacemaker)
     if compared is None:
         return
-    if compared.nameless:
+    if compared.unidentified_nodes:
         why = "a node in corosync.conf has no name: Pacemaker uses its host name"
-        yield Unchecked(why, compared.nameless[0].span)
+        yield Unchecked(why, compared.unidentified_nodes[0].span)
         return
     for node in compared.only_in_cib:
         from hadoctor.facts.node.shell import shell_of  # imported late: rarely needed

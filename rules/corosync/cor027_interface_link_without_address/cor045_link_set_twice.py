@@ -59,7 +59,7 @@ def link_set_twice(corosync: Corosync) -> Findings:
     key = "ringnumber" if corosync.target.before("3.0") else "linknumber"
     first_entries: dict[str, Entry] = {}
     reported: set[Section] = set()
-    for entry in corosync.cmap.stored:
+    for entry in corosync.cmap.stored_entries:
         parts = entry.path.split(".")
         # Only keys of the form totem.interface.<link number>.<key> count.
         if entry.path[:16] != "totem.interface." or len(parts) != 4 or not parts[2].isdigit():

@@ -65,7 +65,7 @@ def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | U
     devices = watchdogs.found
     if not sbd_starts_at_boot(services) or no_watchdog_setting(settings) is not None or not devices:
         return
-    if all(device.soft for device in devices):
+    if all(device.is_softdog for device in devices):
         yield Finding(
             "the only watchdog is softdog, part of the kernel",
             at=evidence(f"{WATCHDOG_FOLDER}/{devices[0].name}/identity", devices[0].identity),

@@ -65,7 +65,7 @@ def softdog_not_at_boot(
         or not softdog.loaded
     ):
         return
-    if not watchdogs.found or not all(device.soft for device in watchdogs.found):
+    if not watchdogs.found or not all(device.is_softdog for device in watchdogs.found):
         return
     if not softdog.at_boot:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"

@@ -81,7 +81,10 @@ def watchdog_time_too_long(
         or len(watchdogs.found) != 1
     ):
         return
-    watchdog, disk = watchdogs.found[0], disks.first if isinstance(disks, SbdDisks) else None
+    watchdog, disk = (
+        watchdogs.found[0],
+        disks.first_readable if isinstance(disks, SbdDisks) else None,
+    )
     # With a disk, SBD takes the timeout from its header, not from SBD_WATCHDOG_TIMEOUT.
     if disk is not None:
         name, wanted = f"the watchdog time of '{disk.path}'", disk.watchdog

@@ -50,7 +50,7 @@ from . import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
     advice="stop the cluster, then initialize all SBD disks with the same timeouts",
 )
 def sbd_headers_differ(disks: SbdDisks) -> Findings:
-    first = disks.first
+    first = disks.first_readable
     if first is None:
         return
     waits = sorted(disk.msgwait for disk in disks.usable)

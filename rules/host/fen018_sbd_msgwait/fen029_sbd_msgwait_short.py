@@ -43,7 +43,11 @@ from . import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
 )
 def sbd_msgwait_short(disks: SbdDisks) -> Findings:
     for disk in disks.usable:
-        if disks.first is None or differing_timeouts(disk, disks.first) or not disk.watchdog:
+        if (
+            disks.first_readable is None
+            or differing_timeouts(disk, disks.first_readable)
+            or not disk.watchdog
+        ):
             continue  # FEN028 reports different disks.
         if disk.msgwait < 2 * disk.watchdog:
             may_run_twice = disk.msgwait <= disk.watchdog

@@ -60,7 +60,7 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
         yield Finding(
             f"{subject} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
             f" {state.owner}:{state.group})",
-            at=evidence(sh("ls -l -- {}", state.path), state.listed),
+            at=evidence(sh("ls -l -- {}", state.path), state.ls_line),
             why="anyone with the key can run commands as root on the remote nodes"
             if public
             else "Pacemaker connects to the remote nodes as hacluster",

@@ -23,7 +23,7 @@ def access_denied_finding(
     `mode` and `owner` are the values that the package sets."""
     return Finding(
         f"user hacluster cannot {action} {state.path} ({state.permissions} {state.owner}:{state.group})",
-        at=evidence(sh("ls -ld -- {}", state.path), state.listed),
+        at=evidence(sh("ls -ld -- {}", state.path), state.ls_line),
         why=why,
         severity=severity,
         fix=guided(sh("chown {0} -- {1}; chmod {2} -- {1}", owner, state.path, mode)),

@@ -60,7 +60,7 @@ def folder_missing(files: ClusterFiles) -> Findings:
         if state is not None and state.kind not in ("folder", "link"):
             yield Finding(
                 f"{path} is not a folder",
-                at=evidence(sh("ls -ld -- {}", path), state.listed),
+                at=evidence(sh("ls -ld -- {}", path), state.ls_line),
                 why="corosync does not start",
                 about=(file(path),),
             )

@@ -67,9 +67,9 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
             [group for group in multicast_groups(conf) if group.derived]
             for conf in (file, other_file)
         )
-        endpoints = {(group.what, port) for group in derived for port in group.ports}
+        endpoints = {(group.address, port) for group in derived for port in group.ports}
         if (
-            endpoints & {(group.what, port) for group in other_derived for port in group.ports}
+            endpoints & {(group.address, port) for group in other_derived for port in group.ports}
             and not both_use_qnetd
         ):
             continue  # CLU015 reports the shared multicast address.

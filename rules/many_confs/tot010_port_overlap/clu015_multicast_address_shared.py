@@ -87,7 +87,7 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
             seen.add((cluster, owner))
             derived = ", derived from the name" if claim.derived else ""
             yield Finding(
-                f"{cluster.label} and {owner.label} both send to '{claim.what}'{derived},"
+                f"{cluster.label} and {owner.label} both send to '{claim.address}'{derived},"
                 f" ports {claim.port} and {other.port}",
                 at=claim.at,
                 notes=(Note(other.at, f"{owner.label}, port {other.port}"),),

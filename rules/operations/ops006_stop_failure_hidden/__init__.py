@@ -37,7 +37,7 @@ def remove_on_fail(operation: ConfiguredOperation) -> Edit | None:
     if value is None:
         return None if setting is None else remove_pair(setting)
     source = operation.element.source
-    if value.name_start < 0 or not value.written:
+    if value.name_start < 0 or not value.is_in_text:
         return None
     # The edit removes the name and value, with the closing quote and the blank before them, if any.
     start, end = value.name_start, value.end

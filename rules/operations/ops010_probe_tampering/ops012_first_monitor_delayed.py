@@ -40,7 +40,7 @@ def first_monitor_delayed(pacemaker: EachResource) -> Findings:
         for resource in pacemaker.services
         for operation in resource.operations
         if operation.name == "monitor"
-        and not operation.added
+        and not operation.is_added_by_shell
         and values.milliseconds(operation.get("start-delay") or "0", pacemaker.target)
     }
     if delayed:

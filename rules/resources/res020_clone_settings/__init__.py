@@ -11,7 +11,11 @@ from hadoctor.model.pacemaker.resources import Resource
 
 
 def clones(pacemaker: Pacemaker) -> Iterator[Resource]:
-    return (resource for resource in pacemaker.top if resource.kind in ("clone", "master"))
+    return (
+        resource
+        for resource in pacemaker.top_level_resources
+        if resource.kind in ("clone", "master")
+    )
 
 
 def is_unique(clone: Resource) -> bool | None:
@@ -21,5 +25,5 @@ def is_unique(clone: Resource) -> bool | None:
     unique, does not report the clone."""
     setting = clone.meta("globally-unique")
     if setting is None:
-        return True if clone.meta_depends("globally-unique") else None
+        return True if clone.meta_depends_on_rule("globally-unique") else None
     return values.boolean(setting.value or "") is True

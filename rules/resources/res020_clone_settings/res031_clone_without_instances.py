@@ -42,7 +42,12 @@ def clone_without_instances(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
         clone_max = clone.meta("clone-max")
         number = values.integer(setting_text(clone_max) or "1", pacemaker.target)
-        if clone_max is None or number is None or number > 0 or clone.meta_depends("clone-max"):
+        if (
+            clone_max is None
+            or number is None
+            or number > 0
+            or clone.meta_depends_on_rule("clone-max")
+        ):
             continue
         yield Finding(
             f"'{clone.id}' has no instances: clone-max is '{clone_max.value}'",

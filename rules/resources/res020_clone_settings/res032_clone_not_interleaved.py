@@ -72,7 +72,7 @@ def clone_not_interleaved(pacemaker: Pacemaker) -> Findings:
 def _waits_for_all_instances(earlier: Resource, later: Resource) -> bool:
     return (
         {earlier.kind, later.kind} <= {"clone", "master"}
-        and not later.meta_depends("interleave")
+        and not later.meta_depends_on_rule("interleave")
         and values.boolean(setting_text(later.meta("interleave")) or "false") is not True
         and values.integer(setting_text(later.meta("clone-max"))) != 1
     )

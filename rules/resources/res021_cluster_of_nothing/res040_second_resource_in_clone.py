@@ -39,7 +39,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES040", severity=Severity.ERROR, reach=Reach.PLACES)
 def second_resource_in_clone(pacemaker: Pacemaker) -> Findings:
-    for clone in pacemaker.top:
+    for clone in pacemaker.top_level_resources:
         for setting in clone.own_params.all if clone.kind in ("clone", "master") else ():
             if setting.value is None and setting.name in pacemaker.resources:
                 yield Finding(

@@ -81,13 +81,13 @@ def rate_stopped(
     if not (candidates and is_explainable(cluster, pacemaker) and can_start_resources(cluster)):
         return
     related_set_of, pending = (
-        pacemaker.once(related_resources),
+        pacemaker.cached(related_resources),
         {without_instance_number(name) for name in cluster.pending},
     )
     rule_based = (
         resource.id
         for resource in pacemaker.resources.values()
-        if any(map(resource.meta_depends, STATE_ATTRIBUTES))
+        if any(map(resource.meta_depends_on_rule, STATE_ATTRIBUTES))
     )
     # The sets of related resources with a running operation, or whose state a Pacemaker rule decides.
     unsettled = {related_set_of.get(name) for name in (*pending, *rule_based)}

@@ -19,14 +19,14 @@ class IdleResource(NamedTuple):
     """A resource that is stopped or not promoted for no visible reason."""
 
     instances: Instances
-    waiting: list[str]
+    waiting_members: list[str]
     """The later members of the resource's group, which wait for it."""
 
     @property
     def description(self) -> str:
         if self.instances.unpromoted:
             return f"no instance of '{self.instances.id}' is promoted"
-        also = f", and with it {quoted(self.waiting)}" if self.waiting else ""
+        also = f", and with it {quoted(self.waiting_members)}" if self.waiting_members else ""
         return f"resource '{self.instances.id}' is stopped{also}"
 
     @property
@@ -36,7 +36,7 @@ class IdleResource(NamedTuple):
 
     @property
     def about(self) -> tuple[Thing, ...]:
-        return resources(self.instances.id, *self.waiting, *self.instances.first.parents)
+        return resources(self.instances.id, *self.waiting_members, *self.instances.first.parents)
 
 
 def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[IdleResource]:
@@ -66,7 +66,7 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
             resource.first.parents or (resource.id,), IdleResource(resource, [])
         )
         if entry.instances is not resource:
-            entry.waiting.append(resource.id)
+            entry.waiting_members.append(resource.id)
     for entry in by_parent.values():
         resource = entry.instances
         demoted = any(

@@ -71,7 +71,7 @@ def fence_device_not_registered(
         return
     for device in fence_devices(pacemaker):
         names = {holder.id for holder in device.resource.lineage}
-        unsure = device.resource.meta_depends("target-role") or device.resource.clone
+        unsure = device.resource.meta_depends_on_rule("target-role") or device.resource.clone
         if not (names & located or device.disabled or unsure or device.id in devices.registered):
             yield Finding(
                 f"fence device '{device.id}' is configured, but the fencer of this node does not know it",

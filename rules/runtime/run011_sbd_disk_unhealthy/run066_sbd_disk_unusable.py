@@ -49,8 +49,8 @@ def sbd_disk_unusable(disks: SbdDisks) -> Findings:
                 f"sbd cannot use '{disk.path}': {disk.trouble}",
                 at=evidence(disk.path, disk.trouble),
                 why="more than half of the disks still work, so nodes can be fenced"
-                if disks.enough
+                if disks.has_usable_majority
                 else "nodes cannot be fenced: that needs more than half of the disks",
-                severity=Severity.WARNING if disks.enough else None,
+                severity=Severity.WARNING if disks.has_usable_majority else None,
                 data=disk,
             )

@@ -57,7 +57,7 @@ def sbd_delay_exceeds_start_timeout(
     unit = None if isinstance(services, Unknown) else services.get("sbd")
     if delay is None or unit is None or not unit.enabled:
         return
-    disk = None if isinstance(disks, Unknown) else disks.first
+    disk = None if isinstance(disks, Unknown) else disks.first_readable
     wait, limit = file.sbd.delay(disk.msgwait if disk is not None else None), unit.start_seconds
     if wait and limit and wait >= limit:
         yield Finding(

@@ -10,4 +10,4 @@ from hadoctor.model.corosync import Corosync
 
 def is_excluded_family(corosync: Corosync, entry: Entry) -> bool:
     """Returns whether corosync cannot use the IP version of an address."""
-    return isinstance(parse(entry.text), Literal) and corosync.usable(entry.text) is False
+    return isinstance(parse(entry.text), Literal) and corosync.can_use_address(entry.text) is False

@@ -73,7 +73,7 @@ def test_an_encrypted_key(head: bytes, sealed: bool, tmp_path: Path) -> None:
     (tmp_path / "authkey").write_bytes(head)
     key = facts(tmp_path).facts.get(AuthkeyFile)
     assert isinstance(key, AuthkeyFile)
-    assert key.sealed is sealed
+    assert key.is_encrypted is sealed
     assert key.size == len(head)
     assert not key.source.data
 

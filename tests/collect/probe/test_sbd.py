@@ -88,8 +88,8 @@ class TestReal:
         assert there.trouble == ""
         assert file.trouble == "it cannot be opened"
         assert name.trouble == "it is not an absolute path"
-        assert not SbdDisks((gone, there)).enough
-        assert SbdDisks((gone, there, there)).enough
+        assert not SbdDisks((gone, there)).has_usable_majority
+        assert SbdDisks((gone, there, there)).has_usable_majority
 
 
 def test_nothing_is_asked_without_disks() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.model.cib.load import SCHEMA_NAMES
 from hadoctor.model.cib.schema import SCHEMAS, validate
-from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from tests.model.cib.full import cib, full
@@ -28,7 +28,7 @@ def refusals(text: str, schema: str = "3.9") -> list[ConfigRefusal]:
 def only(text: str, schema: str = "3.9") -> ConfigRefusal:
     found = refusals(text, schema)
     assert len(found) == 1, [refusal.message for refusal in found]
-    assert found[0].stage is Stage.SCHEMA
+    assert found[0].stage is RefusalStage.SCHEMA
     return found[0]
 
 
@@ -255,17 +255,17 @@ def test_an_element_of_another_version_is_called_that() -> None:
 
 def test_a_misspelt_name_is_not_missing_as_well() -> None:
     refusal = only(resources('<primitive id="a" class="lsb" typ="x"/>'))
-    assert refusal.near == "type"
+    assert refusal.suggestion == "type"
     refusal = only(resources('<group id="g"><primitve id="x"/></group>'))
-    assert refusal.near == "<primitive>"
+    assert refusal.suggestion == "<primitive>"
 
 
 def test_what_a_refusal_is_about() -> None:
     location = '<rsc_location id="l" rsc="{}" node="n" score="1"/>'
-    assert only(constraints(location.format("gone"))).about is Topic.CONSTRAINT
-    assert only(resources(DUMMY.format("1", ""))).about is Topic.ID
-    assert only(resources(DUMMY.format("a", "") * 2)).about is Topic.ID
-    assert only(resources('<primitive id="a" template="t"/>')).about is Topic.REFERENCE
+    assert only(constraints(location.format("gone"))).about is RefusalTopic.CONSTRAINT
+    assert only(resources(DUMMY.format("1", ""))).about is RefusalTopic.ID
+    assert only(resources(DUMMY.format("a", "") * 2)).about is RefusalTopic.ID
+    assert only(resources('<primitive id="a" template="t"/>')).about is RefusalTopic.REFERENCE
     assert only(resources("<foo/>")).about is None
 
 

@@ -78,7 +78,7 @@ class TestMissingMembers:
 
     def test_a_near_name_is_told(self) -> None:
         assembly = assembled("primitive webserver Dummy\ngroup g webservr\n")
-        assert assembly.refusals[0].near == "webserver"
+        assert assembly.refusals[0].suggestion == "webserver"
 
     def test_a_statement_that_could_not_be_read_is_not_missed(self) -> None:
         from hadoctor.model.crm.load import assemble

@@ -135,7 +135,7 @@ def test_every_statement_gives_an_element_or_a_refusal_in_its_place(
             for element in found.walk():
                 assert 0 <= element.start <= element.head_end <= element.end <= len(source.data)
                 for value in element.attributes.values():
-                    assert not value.written or value.start <= value.end <= len(source.data)
+                    assert not value.is_in_text or value.start <= value.end <= len(source.data)
 
 
 def test_a_text_that_is_not_utf8_is_refused_as_a_whole() -> None:

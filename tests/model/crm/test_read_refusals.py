@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.refusal import Stage
+from hadoctor.model.refusal import RefusalStage
 from tests.model.crm.statements import FIVE, FOUR, made, refused
 
 REFUSED = [
@@ -231,7 +231,7 @@ CRASHES = [
 @pytest.mark.parametrize(("text", "word", "said"), REFUSED)
 def test_refused(text: str, word: str, said: str) -> None:
     refusal = refused(text)
-    assert refusal.stage is Stage.SYNTAX
+    assert refusal.stage is RefusalStage.SYNTAX
     assert refusal.at.text == word
     assert refusal.text == said
 
@@ -239,7 +239,7 @@ def test_refused(text: str, word: str, said: str) -> None:
 @pytest.mark.parametrize(("text", "word", "said"), CRASHES)
 def test_crash(text: str, word: str, said: str) -> None:
     refusal = refused(text)
-    assert refusal.stage is Stage.CRASH
+    assert refusal.stage is RefusalStage.CRASH
     assert refusal.at.text == word
     assert refusal.text == said
 

@@ -99,7 +99,7 @@ def test_variables_of_a_script_are_not_read() -> None:
     found = loaded("crm configure group $name a b\ncrm configure primitive vip \\\n  IPaddr2\n")
     assert len(found.variables) == 1
     assert not found.refusals
-    assert not found.understood
+    assert not found.is_fully_parsed
 
 
 def test_what_a_session_names_may_be_in_the_cluster() -> None:

@@ -59,7 +59,7 @@ JOIN = KNET._replace(source_port=EPHEMERAL, replies=False)
 GROUP = KNET._replace(
     destination=literal("239.192.1.1"),
     source_port=single_port(5404),
-    cast=DestinationKind.MULTICAST,
+    destination_kind=DestinationKind.MULTICAST,
     replies=False,
 )
 """A message of udp."""

@@ -53,7 +53,7 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
     )
     luck = transport == "knet" and REPLIES in rules
     assert all(m.standing is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
-    return [(m.wanted, m.opened, m.same_protocol) for m in found]
+    return [(m.cluster_port, m.accepted_port, m.same_protocol) for m in found]
 
 
 def test_tcp() -> None:

@@ -66,7 +66,7 @@ def test_gates_join_ports() -> None:
 
 def test_ufw() -> None:
     (step,) = steps(recorded(*UFW), incoming(), *(incoming(to=to) for to in range(5406, 5413)))
-    assert " ".join(step.do) == (
+    assert " ".join(step.add_command) == (
         "ufw allow in on eth1 proto udp from 10.0.0.2 to any port 5405:5412 comment hadoctor"
     )
     assert " ".join(step.undo) == (
@@ -78,15 +78,20 @@ def test_ufw() -> None:
 def test_ufw_with_a_rule_that_denies() -> None:
     """The new rule must come before an explicit deny."""
     (step,) = steps(recorded("ufw-denied.txt"), incoming("10.0.0.3"))
-    assert step.do[:3] == ("ufw", "prepend", "allow")
+    assert step.add_command[:3] == ("ufw", "prepend", "allow")
 
 
 def test_firewalld() -> None:
     later, now = steps(recorded("firewalld-closed.json"), KNET)
     rule = 'rule family="ipv4" source address="10.0.0.2" port port="5405" protocol="udp" accept'
-    assert later.do == ("firewall-cmd", "--permanent", "--zone=internal", f"--add-rich-rule={rule}")
+    assert later.add_command == (
+        "firewall-cmd",
+        "--permanent",
+        "--zone=internal",
+        f"--add-rich-rule={rule}",
+    )
     assert later.undo[-1] == f"--remove-rich-rule={rule}"
-    assert now.do == ("firewall-cmd", "--zone=internal", f"--add-rich-rule={rule}")
+    assert now.add_command == ("firewall-cmd", "--zone=internal", f"--add-rich-rule={rule}")
     assert (later.permanent, now.permanent) == (True, False)
 
 
@@ -95,35 +100,35 @@ def test_firewalld() -> None:
 def test_firewalld_2(name, interface, zone) -> None:
     """Rules set by firewalld 2.3.1 and 2.5.0. The zone public rejects, ring drops."""
     later, _ = steps(recorded(f"firewalld-{name}"), KNET._replace(interface=interface))
-    assert later.do[:3] == ("firewall-cmd", "--permanent", f"--zone={zone}")
+    assert later.add_command[:3] == ("firewall-cmd", "--permanent", f"--zone={zone}")
 
 
 def test_firewalld_2_3_with_iptables_is_asked_for_the_zone() -> None:
     ((place, _), *_) = blocking_chains(recorded("firewalld-2.3-iptables.txt"), KNET)
-    assert place.keeper == Manager("firewalld")
+    assert place.rule_manager == Manager("firewalld")
 
 
 def test_before_the_zones_nothing_helps() -> None:
     away = KNET6._replace(returns=False)
     rules = recorded("firewalld-closed.json")
     ((place, _), *_) = blocking_chains(rules, away)
-    assert place.keeper.why_impossible
+    assert place.rule_manager.why_impossible
     assert accept_rules(place, group_flows([away])[0]) == ()
 
 
 def test_iptables() -> None:
     (step,) = steps(recorded("iptables-legacy.txt"), KNET)
-    assert " ".join(step.do) == (
+    assert " ".join(step.add_command) == (
         "iptables-legacy -w -t filter -I INPUT -s 10.0.0.2 -i eth1 -p udp -m udp --dport 5405"
         " -m comment --comment hadoctor -j ACCEPT"
     )
-    assert " ".join(step.undo) == " ".join(step.do).replace("-I", "-D")
+    assert " ".join(step.undo) == " ".join(step.add_command).replace("-I", "-D")
     assert not step.permanent
 
 
 def test_nft() -> None:
     (step,) = steps(recorded("nft-only-ssh.json"), JOIN)
-    assert " ".join(step.do) == (
+    assert " ".join(step.add_command) == (
         'nft insert rule ip filter input iifname "eth1" ip saddr 10.0.0.2 udp dport 5405 accept'
         ' comment "hadoctor"'
     )
@@ -134,12 +139,12 @@ def test_the_same_rule_in_both_kinds_of_iptables() -> None:
     shown = text("iptables-legacy.txt")
     nft_kind = iptables.read(shown.replace("v1.8.9", "v1.8.9 (nf_tables)"), 4)
     both = combine_rulesets(nft_kind, iptables.read(shown, 4))
-    assert [step.do[0] for step in steps(both, KNET)] == ["iptables", "iptables-legacy"]
+    assert [step.add_command[0] for step in steps(both, KNET)] == ["iptables", "iptables-legacy"]
 
 
 def test_every_chain_that_blocks_is_opened() -> None:
     both = combine_rulesets(recorded("nft-only-ssh.json"), recorded("iptables-legacy.txt"))
-    assert [step.do[0] for step in steps(both, KNET)] == ["nft", "iptables-legacy"]
+    assert [step.add_command[0] for step in steps(both, KNET)] == ["nft", "iptables-legacy"]
 
 
 @pytest.fixture(scope="module")
@@ -188,7 +193,7 @@ def test_the_kernel_opens_for_the_peer_alone(tool: str, sent: Sent, lab: Lab) ->
     assert closed.passed == (False, False)
     todo = steps(read(closed.shown), sent.packet())
     assert todo
-    does = [(list(step.do), "") for step in todo]
+    does = [(list(step.add_command), "") for step in todo]
     opened = lab.ask([*load, *does], show, both)
     assert opened.passed == (True, False)
     undo = [(list(step.undo), "") for step in todo if step.undo]
@@ -208,6 +213,6 @@ def test_what_goes_out() -> None:
     )
     out = KNET._replace(direction=Direction.OUT, source_port=single_port(5405), returns=None)
     (step,) = steps(rules, out)
-    assert " ".join(step.do).startswith(
+    assert " ".join(step.add_command).startswith(
         "iptables -w -t filter -I OUTPUT -d 10.0.0.1 -o eth1 -p udp"
     )

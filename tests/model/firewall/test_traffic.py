@@ -132,7 +132,9 @@ def test_udp(key: str, group: str, cast: DestinationKind) -> None:
     assert told(config).count(f"udp 10.0.0.1:5404 to {group}:5405 out on eth1") == 1
     assert f"udp 10.0.0.2:5404 to {group}:5405 in on eth1" in told(config)
     assert "udp 10.0.0.2:5404 to 10.0.0.1:5405 in on eth1" in told(config)
-    casts = {p.cast for p in packets(config, host(config)) if str(p.destination) == group}
+    casts = {
+        p.destination_kind for p in packets(config, host(config)) if str(p.destination) == group
+    }
     assert casts == {cast}
 
 

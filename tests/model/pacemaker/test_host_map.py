@@ -30,7 +30,7 @@ from hadoctor.model.pacemaker.fencing import (
 def test_host_map(text: str, entries: list[tuple[str, str]], lost: tuple[str, ...]) -> None:
     found = parse_host_map(text)
     assert [tuple(entry) for entry in found.entries] == entries
-    assert found.lost == lost
+    assert found.ignored_words == lost
 
 
 def test_host_list() -> None:

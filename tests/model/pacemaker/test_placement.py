@@ -44,14 +44,14 @@ def test_bans() -> None:
 
 def test_node_names() -> None:
     nodes = NodeNames(model())
-    assert nodes.complete
+    assert nodes.knows_all_nodes
     assert nodes.has("ALICE")
     assert nodes.has("far")
     assert nodes.has("guest")
     assert not nodes.has("vm")
     assert set(nodes.connected) == {"far"}
-    assert nodes.near("alcie") == "alice"
-    assert nodes.near("alice.example.com") == "alice"
+    assert nodes.similar_name("alcie") == "alice"
+    assert nodes.similar_name("alice.example.com") == "alice"
 
 
 def test_numbers_tell_nodes_apart() -> None:
@@ -61,5 +61,5 @@ def test_numbers_tell_nodes_apart() -> None:
     found = subject.facts.get(Pacemaker)
     assert isinstance(found, Pacemaker)
     nodes = NodeNames(found)
-    assert nodes.near("db2") is None
-    assert nodes.near("node-b") is None
+    assert nodes.similar_name("db2") is None
+    assert nodes.similar_name("node-b") is None

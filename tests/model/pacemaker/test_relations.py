@@ -46,7 +46,7 @@ def pacemaker(text: str) -> Pacemaker:
     ],
 )
 def test_loops_of_orders(text: str, loop: str) -> None:
-    found = list(pacemaker(text).once(ConstraintGraphs).all_orders.cycles())
+    found = list(pacemaker(text).cached(ConstraintGraphs).all_orders.cycles())
     assert {frozenset(one.resources) for one in found} == ({frozenset(loop)} if loop else set())
 
 
@@ -63,14 +63,14 @@ def test_loops_of_orders(text: str, loop: str) -> None:
     ],
 )
 def test_loops_of_colocations(text: str, loop: str) -> None:
-    found = list(pacemaker(text).once(ConstraintGraphs).together.cycles())
+    found = list(pacemaker(text).cached(ConstraintGraphs).mandatory_colocations.cycles())
     assert {frozenset(one.resources) for one in found} == ({frozenset(loop)} if loop else set())
 
 
 def test_before() -> None:
     model = pacemaker(GROUP + CLONE + "order o1 M:promote G:start\norder o2 G D")
     a, c, d, e = (model.resources[name] for name in "ACDE")
-    graph = model.once(ConstraintGraphs).mandatory
+    graph = model.cached(ConstraintGraphs).mandatory
     assert starts_before(graph, c, a) is True
     assert starts_before(graph, c, d) is True
     assert starts_before(graph, d, a) is False
@@ -80,7 +80,7 @@ def test_before() -> None:
 def test_depends() -> None:
     model = pacemaker(GROUP + "colocation c inf: D G\ncolocation c2 inf: E C D")
     a, c, d, e = (model.resources[name] for name in "ACDE")
-    graph = model.once(ConstraintGraphs).together
+    graph = model.cached(ConstraintGraphs).mandatory_colocations
     assert is_colocated_with(graph, d, a) is True
     assert is_colocated_with(graph, d, c) is True
     assert is_colocated_with(graph, c, e) is True

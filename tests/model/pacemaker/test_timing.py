@@ -9,7 +9,7 @@ from tests.model.pacemaker.read import pacemaker
 def _times(text: str, name: str) -> dict[str, tuple[int, str, int | None]]:
     found = pacemaker(text)
     return {
-        a.action: (a.milliseconds, a.source, a.advised)
+        a.action: (a.milliseconds, a.source, a.advised_milliseconds)
         for a in action_timeouts(found, found.resources[name])
     }
 
@@ -50,7 +50,10 @@ def test_roles_have_an_advice_of_their_own() -> None:
         "primitive s mysql op monitor interval=10s role=Master op monitor interval=9s role=Slave\n"
     )
     found = pacemaker(text)
-    assert [a.advised for a in action_timeouts(found, found.resources["s"])][:2] == [30_000, 30_000]
+    assert [a.advised_milliseconds for a in action_timeouts(found, found.resources["s"])][:2] == [
+        30_000,
+        30_000,
+    ]
 
 
 def test_monitors_that_recur() -> None:

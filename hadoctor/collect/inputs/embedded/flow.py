@@ -223,7 +223,7 @@ class ShellFlow:
         # budget by much.
         argument = Argument([], [])
         for at in range(0, len(word), 50):
-            part = self._current_scope().whole(word[at : at + 50])
+            part = self._current_scope().expand_unsplit(word[at : at + 50])
             self.budget -= len(part.text)
             argument.written.extend(part.written)
             argument.value.extend(part.value)
@@ -407,7 +407,7 @@ class ShellScope(NamedTuple):
     def _opens_brace(self, bit: WordPart) -> bool:
         return bit.kind is WordPartKind.TEXT and not bit.quoted and self.text.text[bit.start] == "{"
 
-    def whole(self, word: Word) -> Argument:
+    def expand_unsplit(self, word: Word) -> Argument:
         """Expands a word without splitting it, as in an assignment or a here-document."""
         return next(self._split([bit._replace(quoted=True) for bit in word]), Argument([], []))
 

@@ -23,7 +23,7 @@ from hadoctor.collect.inputs.templates import placeholders
 from hadoctor.collect.inputs.templates.placeholders import (
     BLANKED,
     UNKNOWN,
-    Hole,
+    PlaceholderWord,
     Role,
     cover_placeholders,
     find_placeholders,
@@ -147,10 +147,10 @@ class _TemplateText:
         """Returns the places of the placeholders that begin in this range."""
         return self.places[bisect_left(self.places, (start,)) : bisect_left(self.places, (end,))]
 
-    def written(self, hole: Hole) -> str:
+    def written(self, hole: PlaceholderWord) -> str:
         return self.source.text[hole.start : hole.end]
 
-    def _counts(self, hole: Hole) -> bool:
+    def _counts(self, hole: PlaceholderWord) -> bool:
         """Returns whether a hole is really one. A password may have any character, so it counts only if all
         of it is one placeholder."""
         if self._is_blanked(hole):
@@ -163,7 +163,7 @@ class _TemplateText:
         fills_hole = self.within(hole.start, hole.end) == [(hole.start, hole.end)]
         return not _is_secret(hole, self.kind) or fills_hole
 
-    def _is_blanked(self, hole: Hole) -> bool:
+    def _is_blanked(self, hole: PlaceholderWord) -> bool:
         """Returns whether a hole has only values that somebody has blanked. In a pasted text, those also
         include names such as `<ADDRESS>`."""
         pattern = f"{BLANKED}|(?:<|&lt;)[A-Za-z].*" if self.pasted else BLANKED
@@ -172,12 +172,12 @@ class _TemplateText:
             re.fullmatch(pattern, self.source.text[start:end]) for start, end in places
         )
 
-    def _is_typed(self, hole: Hole) -> bool:
+    def _is_typed(self, hole: PlaceholderWord) -> bool:
         """Returns whether a hole is the value of an option that takes a number, an address or a keyword."""
         samples = self._values(hole)
         return bool(samples) and "/" not in samples[0]
 
-    def _is_certain(self, hole: Hole) -> bool:
+    def _is_certain(self, hole: PlaceholderWord) -> bool:
         """Returns whether a hole is certainly a placeholder, as no real configuration has such a word. The
         parameters of agents can hold commands, patterns and prose."""
         text = self.written(hole)
@@ -226,7 +226,7 @@ class _TemplateText:
                     at = stop
                 yield copied_piece(self.source, at, end)
 
-    def _gaps(self, start: int, end: int) -> Iterator[tuple[int, int, Hole]]:
+    def _gaps(self, start: int, end: int) -> Iterator[tuple[int, int, PlaceholderWord]]:
         """Yields the ranges to replace: each placeholder, or all of a value that has a type."""
         first = max(0, bisect_left(self._starts, start) - 1)
         for hole in self.holes[first : bisect_left(self._starts, end)]:
@@ -239,7 +239,7 @@ class _TemplateText:
             elif places:
                 yield begins, ends, hole
 
-    def _values(self, hole: Hole) -> tuple[str, ...]:
+    def _values(self, hole: PlaceholderWord) -> tuple[str, ...]:
         return (
             tuple(placeholders.sample_values(hole.key, self.kind))
             if hole.role is Role.VALUE
@@ -247,7 +247,11 @@ class _TemplateText:
         )
 
     def _stand_in(
-        self, hole: Hole, text: str, rounds: tuple[int, ...], values: placeholders.StandIns
+        self,
+        hole: PlaceholderWord,
+        text: str,
+        rounds: tuple[int, ...],
+        values: placeholders.StandIns,
     ) -> str:
         """Returns the text that replaces the placeholder `text` in one reading."""
         if hole.role is Role.LINES:
@@ -262,7 +266,7 @@ class _TemplateText:
         )
         return f"{word}=1" if hole.role is Role.PAIRS else word
 
-    def is_defined(self, hole: Hole) -> bool:
+    def is_defined(self, hole: PlaceholderWord) -> bool:
         """Returns whether a word refers to an id with the same placeholders."""
         name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
         return hole.role is Role.WORD and _normalise_placeholder(name) in self._ids
@@ -294,7 +298,7 @@ class _TemplateText:
         )
 
 
-def _is_secret(hole: Hole, kind: str) -> bool:
+def _is_secret(hole: PlaceholderWord, kind: str) -> bool:
     """Returns whether a hole is the value of a secret. In a corosync.conf, `token` is a timeout."""
     return hole.key == "key" or (kind != CONF and is_secret_name(hole.key.encode("latin-1")))
 
@@ -317,7 +321,8 @@ def _template_subject(
     tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
     answer = _report_placeholders(text, complete=bool(readings))
     # Existing baseline files record such tags under COR002, PCM001 or PCM007. So the finding is passed to
-    # those rules, in `AlteredConf` or `PacemakerFile.altered`, and the baselines still match.
+    # those rules, in `AlteredConf` or `PacemakerFile.copy_or_template_finding`, and the baselines still
+    # match.
     baseline_finding = (
         _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
     )
@@ -327,9 +332,9 @@ def _template_subject(
         None if baseline_finding else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
-        [(block.start, block.needs) for block in placeholders.flatten(blocks)],
+        [(block.start, block.conditions) for block in placeholders.flatten(blocks)],
         [*((hole.start, hole.end) for hole in text.holes), *undefined],
-        [hole.around for hole in text.holes if not text.is_defined(hole)],
+        [hole.enclosing_range for hole in text.holes if not text.is_defined(hole)],
         incomplete,
         rendered=not text.finished and (bool(text.control) or text.declared),
     )
@@ -345,7 +350,9 @@ def _template_subject(
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=baseline_finding)
+        file = PacemakerFile(
+            source, kind, (), targets, accepted=False, copy_or_template_finding=baseline_finding
+        )
         known |= {PacemakerFile: file, Pacemaker: NOT_FILLED}
     parts = [part for reading in readings for part in with_parts([reading.subject])]
     return Subject(
@@ -378,25 +385,30 @@ def _find_uncertainties(
         file = reading.subject.facts.get(PacemakerFile)
         if isinstance(file, Unknown):
             continue
-        lost = [refusal.at for refusal in file.refusals if not refusal.missing]
+        lost = [refusal.at for refusal in file.refusals if not refusal.is_undefined_name]
         for at in filter(
             None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
         ):
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
             may_have_more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
-        names = (*file.elsewhere, *(refusal.at for refusal in file.refusals if refusal.missing))
+        names = (
+            *file.elsewhere,
+            *(refusal.at for refusal in file.refusals if refusal.is_undefined_name),
+        )
         undefined += filter(None, map(reading.place, names))
     may_define = text.may_define()
     uncertain = [(at.start, at.end) for at in undefined if may_have_more or may_define(at.text)]
     return uncertain, may_have_more or affects_others or bool(uncertain)
 
 
-def _affects_other_statements(hole: Hole, text: _TemplateText) -> bool:
+def _affects_other_statements(hole: PlaceholderWord, text: _TemplateText) -> bool:
     """Returns whether the value of a placeholder can change the meaning of other statements."""
     if hole.role is Role.WORD:
         return not text.is_defined(hole)
     if hole.role is Role.PAIRS:
-        start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(placeholders.SILENT)
+        start = text.mask[hole.enclosing_range[0] : hole.enclosing_range[0] + 80].lstrip(
+            placeholders.SILENT
+        )
         return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
     return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, hole.key))
 
@@ -409,7 +421,7 @@ def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Un
     for start, end in (place for hole in public for place in text.within(hole.start, hole.end)):
         name = " ".join(shown(source.masked(start, min(end, start + 200))).split())
         first_uses.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
-    fallback: Hole | placeholders.Tag = text.holes[0] if text.holes else text.control[0]
+    fallback: PlaceholderWord | placeholders.Tag = text.holes[0] if text.holes else text.control[0]
     at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
     listed = ", ".join(f"'{name}'" for name in islice(first_uses, _MAX_LISTED))
     listed += f" and {len(first_uses) - _MAX_LISTED} more" if len(first_uses) > _MAX_LISTED else ""

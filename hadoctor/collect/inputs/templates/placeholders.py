@@ -76,13 +76,13 @@ class Role(Enum):
     LINES = "any number of lines"
 
 
-class Hole(NamedTuple):
+class PlaceholderWord(NamedTuple):
     """A word or value with placeholders in it."""
 
     start: int
     end: int
     role: Role
-    around: tuple[int, int]
+    enclosing_range: tuple[int, int]
     """The range of the option with its value, or else of the statement."""
     key: str = ""
     """The name of the option whose value it is, if any."""
@@ -123,7 +123,7 @@ def cover_placeholders(text: str, places: list[tuple[int, int]]) -> str:
     return "".join((*parts, text[at:]))
 
 
-def holes(mask: str, kind: str) -> list[Hole]:
+def holes(mask: str, kind: str) -> list[PlaceholderWord]:
     """Returns the words and values with placeholders, in order. `mask` is the text with its tags and
     placeholders covered."""
     candidates = (
@@ -139,14 +139,14 @@ def holes(mask: str, kind: str) -> list[Hole]:
     return sorted(trimmed, key=lambda hole: hole.start)
 
 
-def _trimmed(hole: Hole, mask: str) -> Hole:
+def _trimmed(hole: PlaceholderWord, mask: str) -> PlaceholderWord:
     word = mask[hole.start : hole.end]
     edges = f"{SILENT} \t\r\"'"
     start = hole.end - len(word.lstrip(edges))
     return hole._replace(start=start, end=start + len(word.strip(edges)))
 
 
-def _holes_in_conf(mask: str) -> Iterator[Hole]:
+def _holes_in_conf(mask: str) -> Iterator[PlaceholderWord]:
     for line in re.finditer(r"(?m)^.+", mask):
         key, colon, _ = line[0].partition(":")
         start, end = around = line.span()
@@ -155,19 +155,21 @@ def _holes_in_conf(mask: str) -> Iterator[Hole]:
             # In any other key, it is an unknown word.
             name = re.sub(f"{UNKNOWN}+", "X", key.strip(f" \t{SILENT}"))
             role = Role.VALUE if name == "ringX_addr" else Role.WORD
-            yield Hole(start, start + len(key), role, around, "ring" * (role is Role.VALUE))
-            yield Hole(
+            yield PlaceholderWord(
+                start, start + len(key), role, around, "ring" * (role is Role.VALUE)
+            )
+            yield PlaceholderWord(
                 start + len(key) + 1, end, Role.VALUE, around, re.sub(r"^ring\d_", "ringX_", name)
             )
         elif "{" in key:
-            yield Hole(start, start + key.index("{"), Role.WORD, around)
-            yield Hole(start + key.index("{") + 1, end, Role.LINES, around)
+            yield PlaceholderWord(start, start + key.index("{"), Role.WORD, around)
+            yield PlaceholderWord(start + key.index("{") + 1, end, Role.LINES, around)
         else:
             for run in re.finditer(r"[^}]+", key):
-                yield Hole(start + run.start(), start + run.end(), Role.LINES, around)
+                yield PlaceholderWord(start + run.start(), start + run.end(), Role.LINES, around)
 
 
-def _holes_in_xml(mask: str) -> Iterator[Hole]:
+def _holes_in_xml(mask: str) -> Iterator[PlaceholderWord]:
     for tag in re.finditer(rf"<[^<>]*>|{UNKNOWN}+", mask):
         if UNKNOWN not in tag[0]:
             continue
@@ -191,10 +193,12 @@ def _holes_in_xml(mask: str) -> Iterator[Hole]:
             )
             if role is Role.WORD and resource:
                 around = start, resource
-            yield Hole(start + attribute.start(2), start + attribute.end(2), role, around, key)
+            yield PlaceholderWord(
+                start + attribute.start(2), start + attribute.end(2), role, around, key
+            )
         outside = re.sub(_ATTRIBUTE, lambda match: " " * len(match[0]), tag[0])
         for run in re.finditer(f"{UNKNOWN}+", outside):
-            yield Hole(start + run.start(), start + run.end(), Role.LINES, tag.span())
+            yield PlaceholderWord(start + run.start(), start + run.end(), Role.LINES, tag.span())
 
 
 def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
@@ -204,7 +208,7 @@ def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
     return tag.end() if tag[0].endswith("/>") or not following else following.start()
 
 
-def _holes_in_words(mask: str, kind: str) -> Iterator[Hole]:
+def _holes_in_words(mask: str, kind: str) -> Iterator[PlaceholderWord]:
     words: list[re.Match[str]] = []
     for token in _WORDS.finditer(mask + "\n\n"):
         if token["word"] and token[0].strip(SILENT):
@@ -215,11 +219,11 @@ def _holes_in_words(mask: str, kind: str) -> Iterator[Hole]:
             words = []
 
 
-def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
+def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[PlaceholderWord]:
     texts = [word[0].replace(SILENT, "") for word in words]
     statement = words[0].start(), words[-1].end()
     if texts[0].startswith(UNKNOWN):
-        yield Hole(*statement, Role.LINES, statement)
+        yield PlaceholderWord(*statement, Role.LINES, statement)
         return
     # A placeholder that is a whole word can stand for any number of options, but only where options may
     # follow. `pairs` says whether they may follow the previous word.
@@ -232,24 +236,26 @@ def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]
         start, end = word.span()
         if equals:
             name = key.replace(SILENT, "").strip("\"'")
-            yield Hole(start, start + len(key), Role.WORD, statement)
+            yield PlaceholderWord(start, start + len(key), Role.WORD, statement)
             role = Role.ID if name in ("id", "$id") else Role.VALUE
-            yield Hole(start + len(key) + 1, end, role, (start, end), name)
+            yield PlaceholderWord(start + len(key) + 1, end, role, (start, end), name)
         elif _is_id(before, kind):
-            yield Hole(start, end, Role.ID, (start, end))
+            yield PlaceholderWord(start, end, Role.ID, (start, end))
         elif before[-1:] == ["-f"]:
-            yield Hole(start, end, Role.VALUE, (start, end), "file")
+            yield PlaceholderWord(start, end, Role.VALUE, (start, end), "file")
         elif hosts and before[-1:] in (["setup"], ["--name"], ["-u"], ["-p"]):
             name = "password" if before[-1] == "-p" else "name"
-            yield Hole(start, end, Role.VALUE, (start, end), name)
+            yield PlaceholderWord(start, end, Role.VALUE, (start, end), name)
         elif hosts:
-            yield Hole(start, end, Role.NODES, (start, end))
+            yield PlaceholderWord(start, end, Role.NODES, (start, end))
         elif kind != PCS and re.fullmatch(f"-?{UNKNOWN}+:", text):
-            yield Hole(start, start + word[0].index(":"), Role.VALUE, (start, end), "score")
+            yield PlaceholderWord(
+                start, start + word[0].index(":"), Role.VALUE, (start, end), "score"
+            )
         elif pairs and before[-1] != "op" and not text.strip(UNKNOWN):
-            yield Hole(start, end, Role.PAIRS, statement)
+            yield PlaceholderWord(start, end, Role.PAIRS, statement)
         else:
-            yield Hole(start, end, Role.WORD, statement)
+            yield PlaceholderWord(start, end, Role.WORD, statement)
         after_agent = (
             before[-2:-1] == ["create"] if kind == PCS else texts[0] == "primitive" and number == 2
         )
@@ -372,7 +378,7 @@ Conditions = dict[str, bool]
 class TemplateBlock(NamedTuple):
     """Text between two tags, or a loop."""
 
-    needs: Conditions
+    conditions: Conditions
     """The conditions under which it is printed."""
     start: int
     end: int
@@ -442,7 +448,9 @@ def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Condi
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
     that differ as much as possible, until each branch is in two of them: `engine/templates.py` reports only
     what at least two readings agree on."""
-    branches = list({tuple(block.needs.items()): block.needs for block in flatten(tree)}.values())
+    branches = list(
+        {tuple(block.conditions.items()): block.conditions for block in flatten(tree)}.values()
+    )
     names = list(dict.fromkeys(name for needs in branches for name in needs))
     # One pair of readings for all and none, and one pair for each bit of a condition's index, up to 8.
     minimum = max(minimum, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
@@ -475,7 +483,9 @@ def selected_blocks(
     count = _iteration_count(reading, len(rounds) - 1)
     known = {"loop.first": rounds[-1] == 0, "loop.last": rounds[-1] == count - 1} if rounds else {}
     for block in tree:
-        if any(known.get(name, holds.get(name)) != value for name, value in block.needs.items()):
+        if any(
+            known.get(name, holds.get(name)) != value for name, value in block.conditions.items()
+        ):
             continue
         if block.body is None:
             yield block, rounds

@@ -194,9 +194,9 @@ CONFIGURATION_READERS = (
         _read_nothing,
         "",
         CRM,
-        typed=True,
+        is_command=True,
     ),
-    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, notation=PCS, typed=True),
+    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, notation=PCS, is_command=True),
     Reader(
         "SBD settings",
         r"SBD_[A-Z_]+=",

@@ -99,15 +99,22 @@ def build_chains(
 def _plan_timing(
     plan: SchedulerPlan, previous: SchedulerPlan | None, timing: PlanTiming
 ) -> PlanTiming:
-    """Returns the timing of `plan`, given the previous plan and the timing of that."""
+    """Returns the four times that limit which changes can have caused `plan`: its own, that of the last
+    completed plan, the start of the current series of plans, and the last plan before that series.
+    `timing` has these times for the `previous` plan."""
     if not previous:
-        return PlanTiming(plan.time, 0, plan.time, 0)
+        return PlanTiming(plan.time, settled_at=0, busy_since=plan.time, plan_before_busy=0)
     ended = previous.finished or max(
         [previous.time, *(operation.end_time for operation in previous.operations)]
     )
     # After a pause, the plan begins a new series. Otherwise it continues the current one.
     if plan.time - ended > (ROUNDING_ERROR if previous.finished else SHORT_DELAY):
-        return PlanTiming(plan.time, previous.time, plan.time, previous.time)
+        return PlanTiming(
+            plan.time,
+            settled_at=previous.time,
+            busy_since=plan.time,
+            plan_before_busy=previous.time,
+        )
     return timing._replace(
         time=plan.time, settled_at=previous.time if previous.finished else timing.settled_at
     )

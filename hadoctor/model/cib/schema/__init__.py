@@ -17,7 +17,7 @@ from hadoctor.finding import Note
 from hadoctor.model.cib.schema import shape
 from hadoctor.model.cib.schema.grammar import ElementForm, forms_of
 from hadoctor.model.cib.schema.shape import XML_WHITESPACE, NameSuggester, check_eithers, is_ncname
-from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.phrase import must_be
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
@@ -45,7 +45,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
     forms = forms_of(version)
     if configuration.tag not in forms or configuration.tag not in ("cib", "configuration"):
         message = f"<{configuration.tag}> instead of <configuration>"
-        yield ConfigRefusal(Stage.SCHEMA, message, configuration.span)
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, configuration.span)
         return
     suggester = NameSuggester()
     cache = ValidElementCache()
@@ -60,7 +60,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
         signature = element_signature(element, shape_name)
         checks = cache.find(signature)
         # If a valid element had the same attribute names and child tags, only the values need a check.
-        if checks is not None and cache.good(checks, element):
+        if checks is not None and cache.has_valid_values(checks, element):
             if form.check is not None:
                 yield from form.check(element, version)
         else:
@@ -69,7 +69,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
                 cache.keep(signature, element, form)
             yield from refusals
         # Collect the ids and references. They are checked at the end, when all ids are known.
-        element_id = attributes.get("id") if form.identified else None
+        element_id = attributes.get("id") if form.has_id else None
         if (
             element_id is not None
             and first_by_id.setdefault(element_id.text.strip(XML_WHITESPACE), element)
@@ -101,12 +101,12 @@ def check_element(
     here."""
     check = _ElementChecker(element, form, schema, suggester)
     yield from check.attributes()
-    if element.children or form.least:
+    if element.children or form.required_children:
         yield from check.children()
-    if form.eithers:
+    if form.choices:
         present = check.meant.union(element.attributes)
         present.update(f"<{child.tag}>" for child in element.children)
-        yield from check_eithers(element, present, form.eithers, lenient=check.foreign)
+        yield from check_eithers(element, present, form.choices, lenient=check.foreign)
     if form.check is not None:
         yield from form.check(element, schema)
 
@@ -192,7 +192,7 @@ class _ElementChecker:
                 yield _refusal(message, child.span, Note(first_by_tag[previous_tag].span, "here"))
             else:
                 rank, previous_tag = form.ranks[tag], tag
-        for required in form.least:
+        for required in form.required_children:
             if required.tag not in first_by_tag and f"<{required.tag}>" not in self.meant:
                 yield _refusal(f"<{element.tag}> without <{required.tag}>", element.span)
 
@@ -214,7 +214,7 @@ class _ElementChecker:
 
 
 def _refusal(message: str, at: Span, *notes: Note, near: str = "") -> ConfigRefusal:
-    return ConfigRefusal(Stage.SCHEMA, message, at, "", notes, near=near)
+    return ConfigRefusal(RefusalStage.SCHEMA, message, at, "", notes, suggestion=near)
 
 
 def _invalid_value_refusal(
@@ -224,10 +224,10 @@ def _invalid_value_refusal(
     message = (
         f"{name} '{text}' {invalid.reason}"
         if invalid.reason
-        else must_be(name, invalid.wanted, text)
+        else must_be(name, invalid.expected, text)
     )
-    about = Topic.ID if value_type is shape.ID else None
-    return ConfigRefusal(Stage.SCHEMA, message, element.place(name), about=about)
+    about = RefusalTopic.ID if value_type is shape.ID else None
+    return ConfigRefusal(RefusalStage.SCHEMA, message, element.place(name), about=about)
 
 
 def attribute_name_span(element: Element, name: str) -> Span:
@@ -309,7 +309,9 @@ def check_duplicate_ids(
         if id(element) not in copied:
             note = Note(original.place("id"), f"<{original.tag}> with the same id")
             message = f"duplicate id '{text}'"
-            yield ConfigRefusal(Stage.SCHEMA, message, element.place("id"), "", (note,), Topic.ID)
+            yield ConfigRefusal(
+                RefusalStage.SCHEMA, message, element.place("id"), "", (note,), RefusalTopic.ID
+            )
 
 
 def check_references(
@@ -329,9 +331,18 @@ def check_references(
         owner = f"<{reference.element.tag}>" if reference.attribute == "id" else reference.attribute
         message = f"{owner} refers to unknown id '{text}'"
         at = reference.element.place(reference.attribute)
-        about = Topic.CONSTRAINT if _target_tags(reference) is _RESOURCE_TAGS else Topic.REFERENCE
+        about = (
+            RefusalTopic.CONSTRAINT
+            if _target_tags(reference) is _RESOURCE_TAGS
+            else RefusalTopic.REFERENCE
+        )
         yield ConfigRefusal(
-            Stage.SCHEMA, message, at, about=about, near=suggestion or "", missing=True
+            RefusalStage.SCHEMA,
+            message,
+            at,
+            about=about,
+            suggestion=suggestion or "",
+            is_undefined_name=True,
         )
 
 
@@ -383,7 +394,7 @@ class ValidElementCache:
             if (value_type := form.attributes[name].type) is not shape.TEXT
         )
 
-    def good(self, checks: ValueChecks, element: Element) -> bool:
+    def has_valid_values(self, checks: ValueChecks, element: Element) -> bool:
         """Returns whether the schema accepts the attribute values of an element."""
         for name, value_type, valid_values in checks:
             text = element.attributes[name].text

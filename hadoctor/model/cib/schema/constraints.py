@@ -20,7 +20,7 @@ from hadoctor.model.cib.schema.shape import (
     group,
     quote_member,
 )
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release
 
@@ -202,13 +202,13 @@ def _check_date_expression(expression: Element, schema: Release) -> Iterator[Con
     for name in required:
         if name not in present:
             message = f"operation '{operation}' without {quote_member(name)}"
-            yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
+            yield ConfigRefusal(RefusalStage.SCHEMA, message, expression.span)
     for name in ("start", "end", "<duration>", "<date_spec>"):
         if name in present - allowed:
             message = f"{quote_member(name)} cannot be combined with operation '{operation}'"
             part = expression.first(name.strip("<>"))
             at = part.span if name.startswith("<") and part else expression.place(name)
-            yield ConfigRefusal(Stage.SCHEMA, message, at)
+            yield ConfigRefusal(RefusalStage.SCHEMA, message, at)
 
 
 def _check_date_range(
@@ -220,15 +220,15 @@ def _check_date_range(
         if "<duration>" in present:
             if "start" not in present:
                 message = "range with a duration but without 'start'"
-                yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
+                yield ConfigRefusal(RefusalStage.SCHEMA, message, expression.span)
             if "end" in present:
                 message = "range with both 'end' and a duration"
-                yield ConfigRefusal(Stage.SCHEMA, message, expression.place("end"))
+                yield ConfigRefusal(RefusalStage.SCHEMA, message, expression.place("end"))
         elif "end" not in present:
             message = "range without 'end' or a duration"
-            yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
+            yield ConfigRefusal(RefusalStage.SCHEMA, message, expression.span)
     elif not present & {"start", "end"}:
-        yield ConfigRefusal(Stage.SCHEMA, "range without 'start' or 'end'", expression.span)
+        yield ConfigRefusal(RefusalStage.SCHEMA, "range without 'start' or 'end'", expression.span)
 
 
 def _date_fields(names: str, since: str = "0", until: str = "99") -> tuple[AttributeSpec, ...]:

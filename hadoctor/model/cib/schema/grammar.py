@@ -273,11 +273,11 @@ class ElementForm(NamedTuple):
     required: tuple[str, ...]
     """The names of the required attributes."""
     children: Mapping[str, ChildSpec]
-    least: tuple[ChildSpec, ...]
+    required_children: tuple[ChildSpec, ...]
     """The children that must occur at least once."""
-    limited: bool
+    restricts_children: bool
     """Whether the order of the children is fixed, or a child may occur only once."""
-    eithers: tuple[Either, ...]
+    choices: tuple[Either, ...]
     """The choices between attributes and children that exclude each other."""
     ranks: Mapping[str, int]
     """The position of each tag if the order of the children is fixed; otherwise empty."""
@@ -289,7 +289,7 @@ class ElementForm(NamedTuple):
     """The attributes that only other versions of the schema allow here."""
     other_children: Mapping[str, ChildSpec]
     """The children that only other versions of the schema allow here."""
-    identified: bool
+    has_id: bool
     """Whether the attribute `id` is the id of the element, rather than an ordinary name."""
     references: frozenset[str]
     """The attributes that refer to ids."""
@@ -316,7 +316,7 @@ def _build_form(shape: Shape, schema: Release) -> ElementForm:
     known = attributes.keys() | {f"<{tag}>" for tag in children}
     eithers = tuple(
         either._replace(groups=_possible_groups(either.groups, known))
-        for either in shape.eithers
+        for either in shape.choices
         if either.since <= schema < either.until
     )
     return ElementForm(

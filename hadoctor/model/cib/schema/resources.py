@@ -25,7 +25,7 @@ from hadoctor.model.cib.schema.shape import (
     enumeration,
     group,
 )
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
 
@@ -45,10 +45,12 @@ def _check_provider(resource: Element, _schema: Release) -> Iterator[ConfigRefus
     if collapse_whitespace(agent_class) == "ocf":
         if provider is None:
             message = "class 'ocf' without a provider"
-            yield ConfigRefusal(Stage.SCHEMA, message, resource.place("class"), "ocf:PROVIDER:TYPE")
+            yield ConfigRefusal(
+                RefusalStage.SCHEMA, message, resource.place("class"), "ocf:PROVIDER:TYPE"
+            )
     elif provider is not None:
         message = f"class '{agent_class}' cannot have a provider"
-        yield ConfigRefusal(Stage.SCHEMA, message, resource.place("provider"))
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, resource.place("provider"))
 
 
 def _nvset_children(
@@ -372,11 +374,14 @@ def _make_name_check(forbidden: tuple[ForbiddenNames, ...]) -> ElementCheck:
             if entry.since <= schema < entry.until and normalized in entry.names:
                 message = f"{entry.what} '{name}' was removed in schema "
                 message += ".".join(map(str, entry.since))
-                # `dated` says that Pacemaker 1 accepted the name, which is true of those that schema 3.0
-                # removed.
+                # Pacemaker 1 accepted the names that schema 3.0 removed.
                 at, dated = pair.place("name"), entry.since < (4,)
                 yield ConfigRefusal(
-                    Stage.SCHEMA, message, at, _replacement(normalized), dated=dated
+                    RefusalStage.SCHEMA,
+                    message,
+                    at,
+                    _replacement(normalized),
+                    is_valid_in_pacemaker_1=dated,
                 )
 
     return check
@@ -402,13 +407,19 @@ def _check_infrastructure(pair: Element, name: str) -> Iterator[ConfigRefusal]:
     if name != "cluster-infrastructure":
         # The schema allows this property only under its exact name, without white space around it.
         message, at = f"unknown property '{name}'", pair.place("name")
-        yield ConfigRefusal(Stage.SCHEMA, message, at, near="cluster-infrastructure")
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, at, suggestion="cluster-infrastructure")
     elif value is None:
         message = "'cluster-infrastructure' without a value"
-        yield ConfigRefusal(Stage.SCHEMA, message, pair.span, "'corosync'")
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, pair.span, "'corosync'")
     elif collapse_whitespace(value) in _OLD_STACKS:
         message = f"cluster infrastructure '{value}' was removed in schema 3.0"
-        yield ConfigRefusal(Stage.SCHEMA, message, pair.place("value"), "'corosync'", dated=True)
+        yield ConfigRefusal(
+            RefusalStage.SCHEMA,
+            message,
+            pair.place("value"),
+            "'corosync'",
+            is_valid_in_pacemaker_1=True,
+        )
 
 
 def _check_fencing_action(pair: Element, name: str) -> Iterator[ConfigRefusal]:
@@ -416,10 +427,10 @@ def _check_fencing_action(pair: Element, name: str) -> Iterator[ConfigRefusal]:
     is written with white space around it."""
     if name != "stonith-action":
         message, at = f"unknown property '{name}'", pair.place("name")
-        yield ConfigRefusal(Stage.SCHEMA, message, at, near="stonith-action")
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, at, suggestion="stonith-action")
     elif collapse_whitespace(pair.get("value") or "") == "poweroff":
         message = "the value 'poweroff' of stonith-action was removed in schema 4.0"
-        yield ConfigRefusal(Stage.SCHEMA, message, pair.place("value"), "'off'")
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, pair.place("value"), "'off'")
 
 
 def _context_shapes(

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from hadoctor import phrase
 from hadoctor.finding import Note
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.phrase import either
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
@@ -60,9 +60,9 @@ def enumeration(text: str) -> AttributeType:
 
 
 class RejectedValue(NamedTuple):
-    """Why a value was rejected: either `wanted` describes a valid value, or `reason` says what is wrong."""
+    """Why a value was rejected: either `expected` describes a valid value, or `reason` says what is wrong."""
 
-    wanted: str = ""
+    expected: str = ""
     reason: str = ""
 
 
@@ -189,14 +189,14 @@ ElementCheck = Callable[[Element, Release], Iterator[ConfigRefusal]]
 class Shape(NamedTuple):
     """The attributes and children that an element may have at one place of the CIB.
 
-    `eithers` are the choices between them. `order` lists the tags of children that must come in this order;
+    `choices` are the choices between them. `order` lists the tags of children that must come in this order;
     the tags within one entry can be mixed. `check` is a further check for what these fields cannot
     express."""
 
     name: str
     attributes: tuple[AttributeSpec, ...] = ()
     children: tuple[ChildSpec, ...] = ()
-    eithers: tuple[Either, ...] = ()
+    choices: tuple[Either, ...] = ()
     order: tuple[str, ...] = ()
     check: ElementCheck | None = None
     since: Release = BEFORE_ALL_SCHEMAS
@@ -356,7 +356,7 @@ def _check_either(
         about = " ".join(sorted(closest.needs))
         alternatives = phrase.either([_format_group(group) for group in choice.groups])
         message = f"<{element.tag}> without {alternatives}"
-        yield ConfigRefusal(Stage.SCHEMA, message, element.span), about
+        yield ConfigRefusal(RefusalStage.SCHEMA, message, element.span), about
         return
     # The messages name this member as the one that shows which group the author chose.
     anchor = next(name for name in closest.key if name in used)
@@ -365,16 +365,22 @@ def _check_either(
         extra.discard(name)
         message = f"{quote_member(name)} cannot be combined with {quote_member(anchor)}"
         note = Note(member_span(element, anchor), f"{quote_member(anchor)} is here")
-        yield ConfigRefusal(Stage.SCHEMA, message, member_span(element, name), "", (note,)), name
+        yield (
+            ConfigRefusal(RefusalStage.SCHEMA, message, member_span(element, name), "", (note,)),
+            name,
+        )
     for name in closest.needs:
         if name not in used:
             message = f"{quote_member(anchor)} without {quote_member(name)}"
             if anchor == "id" or name == "id":
                 message = f"<{element.tag}> without {quote_member(name)}"
-            yield ConfigRefusal(Stage.SCHEMA, message, element.span), name
+            yield ConfigRefusal(RefusalStage.SCHEMA, message, element.span), name
     if closest.some and not used.intersection(closest.some):
         names = phrase.either([quote_member(name) for name in closest.some])
-        yield ConfigRefusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
+        yield (
+            ConfigRefusal(RefusalStage.SCHEMA, f"<{element.tag}> without {names}", element.span),
+            names,
+        )
 
 
 def _matches_group(group: SchemaGroup, used: set[str]) -> bool:

@@ -120,7 +120,7 @@ def find_printable(
 def _survives_round_trip(item: PrintableObject, state: RoundTripState) -> bool:
     """Prints an object and returns whether the text reads back unchanged."""
     try:
-        lines = item.write(item.node, state.look._replace(references=state.references))
+        lines = item.write(item.node, state.print_context._replace(references=state.references))
         return reads_back(item, lines, state)
     except UnprintableError:
         return False
@@ -151,18 +151,18 @@ empty tag."""
 class RoundTripState(NamedTuple):
     """The state that the round trips of all objects of a configuration share."""
 
-    look: PrintContext
+    print_context: PrintContext
     """The context for printing the objects."""
     dialect: Dialect
     resources: dict[str, TreeNode]
     """Objects other than nodes, by id."""
     nodes: dict[str, TreeNode]
     """The nodes, by id."""
-    used: set[str]
+    used_ids: set[str]
     """Ids that were assigned while reading back."""
     references: dict[str, str]
     """The referenced ids found so far; see `PrintContext.references`."""
-    firsts: dict[tuple[int, str], str | None]
+    first_list_ids: dict[tuple[int, str], str | None]
     """A cache of the id of an object's first list of each kind. The key is the `id()` of the object and the
     tag of the list."""
 
@@ -179,7 +179,7 @@ def reads_back(item: PrintableObject, lines: list[str], state: RoundTripState) -
         return False
     if node.tag not in ("fencing-topology", "node") and not VALID_ID.match(node.get("id") or ""):
         return False
-    IdRestorer(state.look.crmsh, state.used).assign(node, _id_source(item))
+    IdRestorer(state.print_context.crmsh, state.used_ids).assign(node, _id_source(item))
     _resolve_references(node, state)
     return are_equal(item.node, node)
 
@@ -199,7 +199,7 @@ def _id_source(item: PrintableObject) -> TreeNode:
 def _parse_statement(text: str, state: RoundTripState) -> TreeNode | None:
     """Parses one printed statement and records its references. Returns None if the shell rejects it."""
     script = parse(Source("dump", text.encode("utf-8", "surrogateescape")))
-    if not script.statements or script.lost:
+    if not script.statements or script.dropped_comments:
         return None
     statement = script.statements[-1]
     if statement.fault is not None:
@@ -240,11 +240,11 @@ def _resolve_references(node: TreeNode, state: RoundTripState) -> None:
 def _first_id(target: TreeNode, tag: str, state: RoundTripState) -> str | None:
     """Returns the id of the first element with this tag inside an object."""
     key = (id(target), tag)
-    if key not in state.firsts:
+    if key not in state.first_list_ids:
         descendants = (node for node in target.walk() if node is not target and node.tag == tag)
         first = next(descendants, None)
-        state.firsts[key] = None if first is None else first.get("id")
-    return state.firsts[key]
+        state.first_list_ids[key] = None if first is None else first.get("id")
+    return state.first_list_ids[key]
 
 
 # Compares trees as the shell does: order matters only in resource sets and among primitives.

@@ -44,7 +44,7 @@ from hadoctor.model.crm.reading.resources import (
     read_template,
 )
 from hadoctor.model.crm.session import COMMANDS
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.crm import CrmScript, Statement
 from hadoctor.syntax.element import Element
@@ -61,18 +61,20 @@ def read_xml(cursor: Cursor) -> Element:
     document = parse_text(statement.raw or "", cursor.source, statement.raw_offsets())
     for problem in document.problems:
         if problem.fatal:
-            raise StatementError(ConfigRefusal(Stage.SYNTAX, problem.message, problem.at))
+            raise StatementError(ConfigRefusal(RefusalStage.SYNTAX, problem.message, problem.at))
     root = document.root
     if root is None:
         cursor.fail("no element", "xml <ELEMENT .../>", cursor.count - 1)
     if root.tag not in XML_STATEMENT_TAGS or root.get("xmlns"):
         near = suggest(root.tag, XML_STATEMENT_TAGS) or ""
         message = f"<{root.tag}> is not allowed in an xml statement"
-        raise StatementError(ConfigRefusal(Stage.SYNTAX, message, root.span, near=near))
+        raise StatementError(
+            ConfigRefusal(RefusalStage.SYNTAX, message, root.span, suggestion=near)
+        )
     if not root.children and root.tag in ("rsc_defaults", "op_defaults"):
         message = f"the crm shell crashes on <{root.tag}> without a list"
         raise StatementError(
-            ConfigRefusal(Stage.CRASH, message, root.span, "<meta_attributes ...>")
+            ConfigRefusal(RefusalStage.CRASH, message, root.span, "<meta_attributes ...>")
         )
     _check_prefixes(root)
     cursor.at = cursor.count
@@ -91,7 +93,7 @@ def _check_prefixes(root: Element) -> None:
             if colon and (prefix not in declared or not local_name or ":" in local_name):
                 at = element.span if name == element.tag else element.place(name)
                 message = f"undeclared prefix in '{name}'"
-                raise StatementError(ConfigRefusal(Stage.SYNTAX, message, at))
+                raise StatementError(ConfigRefusal(RefusalStage.SYNTAX, message, at))
 
 
 # Reads any statement. Each statement is read on its own: members are references, missing ids stay missing,
@@ -147,7 +149,7 @@ _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
 def read_statement(statement: Statement, dialect: Dialect) -> Element | ConfigRefusal:
     """Returns the element of one statement, or the reason why the shell rejects the statement."""
     if statement.fault:
-        return ConfigRefusal(Stage.CRASH, *statement.fault)
+        return ConfigRefusal(RefusalStage.CRASH, *statement.fault)
     if dialect.session:
         statement = normalise_typed(statement, KEYWORDS)
     cursor = Cursor(statement, dialect)
@@ -160,14 +162,14 @@ def read_statement(statement: Statement, dialect: Dialect) -> Element | ConfigRe
 
 def script_errors(script: CrmScript) -> tuple[ConfigRefusal, ...]:
     """Returns the errors that concern the text as a whole rather than one statement."""
-    return tuple(ConfigRefusal(Stage.CRASH, *problem) for problem in script.problems)
+    return tuple(ConfigRefusal(RefusalStage.CRASH, *problem) for problem in script.problems)
 
 
 def _read_words(cursor: Cursor) -> Element:
     keyword = cursor.texts[0].lower()
     syntax = _SYNTAX_BY_KEYWORD.get(keyword)
     dialect = cursor.dialect
-    if dialect.session and dialect.five and keyword in ("ms", "master"):
+    if dialect.session and dialect.is_crmsh_5_or_later and keyword in ("ms", "master"):
         cursor.fail(f"crmsh 5 has no command '{keyword}'", "clone ID RSC meta promotable=true", 0)
     if syntax is None:
         reject_keyword(cursor, KEYWORDS)
@@ -176,7 +178,7 @@ def _read_words(cursor: Cursor) -> Element:
         cursor.fail(message, f"{keyword} {syntax.form}", cursor.count - 1)
     cursor.at = 1
     element = syntax.read(cursor)
-    if cursor.more:
+    if cursor.has_more:
         word = cursor.text
         cursor.fail(f"unexpected '{word}'" if word else "unexpected empty word")
     end = cursor.words[-1].end
@@ -192,16 +194,18 @@ def _attach_comments(statement: Statement, root: Element) -> Element | ConfigRef
             for name, value in element.attributes.items():
                 if match := _CONTROL_CHARACTER.search(value.text):
                     message = f"control character 0x{ord(match[0]):02x}, which a CIB cannot contain"
-                    return ConfigRefusal(Stage.CRASH, message, element.place(name))
+                    return ConfigRefusal(RefusalStage.CRASH, message, element.place(name))
     comment_owner = root.children[0] if root.tag in ("rsc_defaults", "op_defaults") else root
     for comment in statement.comments:
         at = Span(statement.source, comment.start, comment.end)
         if "--" in comment.text or comment.text.endswith("-"):
             message = "the crm shell crashes on comments that contain '--' or end with '-'"
-            return ConfigRefusal(Stage.CRASH, message, at, "other characters, such as '# ====='")
+            return ConfigRefusal(
+                RefusalStage.CRASH, message, at, "other characters, such as '# ====='"
+            )
         if match := _CONTROL_CHARACTER.search(comment.text):
             message = f"control character 0x{ord(match[0]):02x} in a comment"
-            return ConfigRefusal(Stage.CRASH, message, at)
+            return ConfigRefusal(RefusalStage.CRASH, message, at)
     if statement.comments:
         comment_owner.comments = [*statement.comments, *comment_owner.comments]
     return root

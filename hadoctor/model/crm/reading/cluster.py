@@ -19,7 +19,7 @@ def read_node(cursor: Cursor) -> Element:
     id = cursor.head_id()
     types = "|".join(node_types(cursor.dialect.crmsh))
     uname = re.compile(rf"([^:]+)(?::({types}))?", re.IGNORECASE)
-    match = cursor.need(uname, "the name of a node", f"UNAME[:{types}]")
+    match = cursor.take_matching(uname, "the name of a node", f"UNAME[:{types}]")
     node = cursor.begin("node", 0)
     if id is not None and id.text:
         node.attributes["id"] = id
@@ -70,10 +70,10 @@ _TAG_ID = re.compile(r"([a-zA-Z_][^\s:]*):?")
 
 def read_tag(cursor: Cursor) -> Element:
     tag = cursor.begin("tag", 0)
-    match = cursor.need(_TAG_ID, "the id of a tag")
+    match = cursor.take_matching(_TAG_ID, "the id of a tag")
     tag.attributes["id"] = cursor.part(match)
     cursor.end_head(tag)
-    while cursor.more:
+    while cursor.has_more:
         value = cursor.resource()
         reference = cursor.begin("obj_ref", cursor.at - 1)
         reference.attributes["id"] = value
@@ -104,7 +104,7 @@ def read_topology(cursor: Cursor) -> Element:
     target = _FencingTarget({}, _NO_TARGET)
     # Each level is a target and the index of the word that lists its devices.
     levels: list[tuple[_FencingTarget, int]] = []
-    while cursor.more:
+    while cursor.has_more:
         if match := cursor.match(_ATTRIBUTE_TARGET):
             name, value = cursor.part(match), cursor.part(match, 2)
             target = _FencingTarget({"target-attribute": name, "target-value": value}, match[1])
@@ -137,7 +137,7 @@ def _new_level(cursor: Cursor, target: _FencingTarget, index: int, number: int) 
     if "target" in target.attributes:
         level.attributes.update(target.attributes)
     level.attributes["index"] = Value(str(index))
-    level.attributes["devices"] = cursor.whole(number)
+    level.attributes["devices"] = cursor.word_as_value(number)
     level.attributes.update(target.attributes)
     return level
 
@@ -154,12 +154,12 @@ _ALERT_FORM = "attributes ... | meta ... | select ... | to RECIPIENT"
 def read_alert(cursor: Cursor) -> Element:
     alert = cursor.begin("alert", 0)
     alert.attributes["id"] = cursor.identifier()
-    cursor.need(_ANY_WORD, "the path of the agent")
-    alert.attributes["path"] = cursor.whole()
+    cursor.take_matching(_ANY_WORD, "the path of the agent")
+    alert.attributes["path"] = cursor.word_as_value()
     cursor.end_head(alert)
     cursor.describe(alert)
     recipients = 0
-    while cursor.more:
+    while cursor.has_more:
         text = cursor.text
         if text in ALERT_LISTS:
             read_sections(cursor, alert, ALERT_LISTS, ends=_ALERT_TERMINATORS)
@@ -169,7 +169,7 @@ def read_alert(cursor: Cursor) -> Element:
             recipients += 1
             alert.children.append(_read_recipient(cursor, alert.id, recipients))
         else:
-            cursor.missing("a part of an alert", _ALERT_FORM)
+            cursor.raise_missing("a part of an alert", _ALERT_FORM)
     return alert
 
 
@@ -210,13 +210,13 @@ def _read_recipient(cursor: Cursor, alert_id: str, number: int) -> Element:
     braced = cursor.keyword("{")
     recipient = cursor.begin("recipient", first)
     recipient.attributes["id"] = Value(f"{alert_id}-recipient-{number}")
-    recipient.attributes["value"] = cursor.whole(cursor.take("a recipient", "to RECIPIENT"))
+    recipient.attributes["value"] = cursor.word_as_value(cursor.take("a recipient", "to RECIPIENT"))
     recipient.head_end = recipient.end = cursor.words[cursor.at - 1].end
     cursor.describe(recipient)
     ends = _RECIPIENT_TERMINATORS | {"}"} if braced else _RECIPIENT_TERMINATORS
     read_sections(cursor, recipient, ALERT_LISTS, ends=ends)
     if braced and not cursor.keyword("}"):
-        cursor.missing("the closing '}'", "to { RECIPIENT ... }")
+        cursor.raise_missing("the closing '}'", "to { RECIPIENT ... }")
     return cursor.end(recipient)
 
 
@@ -249,7 +249,7 @@ def read_acl_group(cursor: Cursor) -> Element:
 def _read_user_or_group(cursor: Cursor, tag: str) -> Element:
     """Reads an ACL user or group with the roles that are assigned to it."""
     element = cursor.begin_object(tag)
-    while cursor.more:
+    while cursor.has_more:
         element.children.append(
             _new_role_reference(cursor, "role", cursor.identifier("the id of a role"))
         )
@@ -258,7 +258,7 @@ def _read_user_or_group(cursor: Cursor, tag: str) -> Element:
 
 def read_user(cursor: Cursor) -> Element:
     user = cursor.begin_object("acl_user")
-    while cursor.more:
+    while cursor.has_more:
         if match := cursor.match(_ROLE):
             user.children.append(_new_role_reference(cursor, "role_ref", cursor.part(match)))
         else:
@@ -269,11 +269,11 @@ def read_user(cursor: Cursor) -> Element:
 def read_role(cursor: Cursor) -> Element:
     role = cursor.begin_object("acl_role")
     if not cursor.dialect.lists.permissions:
-        while cursor.more:
+        while cursor.has_more:
             role.children.append(_read_legacy_right(cursor))
         return role
     cursor.describe(role)
-    while cursor.more:
+    while cursor.has_more:
         role.children.extend(_read_permission(cursor))
     return role
 
@@ -289,9 +289,9 @@ def _read_permission(cursor: Cursor) -> list[Element]:
     """Reads one right and its specifications. Returns an `<acl_permission>` for each xpath, reference or
     object type, and none if there is no such specification."""
     first = cursor.at
-    right = cursor.need(_RIGHT, "a right", one_of(_RIGHTS))
+    right = cursor.take_matching(_RIGHT, "a right", one_of(_RIGHTS))
     common: dict[str, Value] = {}
-    kind = cursor.whole()
+    kind = cursor.word_as_value()
     common["kind"] = kind.with_text(right[0].lower())
     if id := cursor.head_id():
         common["id"] = id
@@ -321,17 +321,17 @@ def _read_specifications(cursor: Cursor) -> dict[str, Value]:
     """Reads the specifications of a right, such as `xpath:...`, by attribute name. The last one of each
     kind wins."""
     specified: dict[str, Value] = {}
-    while cursor.more:
+    while cursor.has_more:
         kind = cursor.text.partition(":")[0]
         if kind not in _SPECIFICATION_ATTRIBUTES and kind not in SHORTCUTS:
             break
-        match = cursor.need(_SPECIFICATION, "complete", f"{kind}:...")
+        match = cursor.take_matching(_SPECIFICATION, "complete", f"{kind}:...")
         value = cursor.optional_part(match, 2)
         if kind in SHORTCUTS:
             xpath = expand_shortcut(kind, value.text if value else None)
             if xpath is None:
                 _reject_shortcut(cursor, kind, value)
-            value = (value or cursor.whole()).with_text(xpath)
+            value = (value or cursor.word_as_value()).with_text(xpath)
             specified["xpath"] = value
         elif value is None:
             cursor.fail(f"'{kind}' has no value", f"{kind}:...", cursor.at - 1)
@@ -351,10 +351,10 @@ def _reject_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn
 def _read_legacy_right(cursor: Cursor) -> Element:
     """Reads a right in the form of schemas before 2.0, where `read`, `write` or `deny` is the element's
     tag."""
-    right = cursor.need(_RIGHT, "a right", one_of(_RIGHTS))
+    right = cursor.take_matching(_RIGHT, "a right", one_of(_RIGHTS))
     element = cursor.begin(right[0].lower(), cursor.at - 1)
     allowed = list(_LEGACY_SPECIFICATIONS)
-    while cursor.more:
+    while cursor.has_more:
         kind, colon, argument = cursor.text.partition(":")
         text = argument
         if kind in SHORTCUTS:
@@ -364,7 +364,7 @@ def _read_legacy_right(cursor: Cursor) -> Element:
         if not colon or kind not in allowed:
             break
         at = cursor.at
-        value = cursor.piece(at, len(cursor.text) - len(argument), len(cursor.text))
+        value = cursor.slice_as_value(at, len(cursor.text) - len(argument), len(cursor.text))
         cursor.at += 1
         element.attributes[kind] = value.with_text(text)
         allowed.remove(kind)

@@ -48,7 +48,7 @@ def read_order(cursor: Cursor) -> Element:
 def read_ticket(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_ticket")
     # A ticket is written like a score: a word that ends in a colon.
-    ticket = cursor.need(SCORE, "a ticket with ':'", "TICKET: RSC")
+    ticket = cursor.take_matching(SCORE, "a ticket with ':'", "TICKET: RSC")
     constraint.attributes["ticket"] = cursor.part(ticket)
     if policy := _take_final_option(cursor, _LOSS_POLICY):
         constraint.attributes["loss-policy"] = policy
@@ -85,7 +85,7 @@ def _read_resources(
     sets = read_sets(cursor, qualifier, cursor.count, final_option)
     if not sets:
         if empty:
-            cursor.missing("a resource", form)
+            cursor.raise_missing("a resource", form)
         cursor.fail("no resource in the resource sets", form, cursor.count - 1)
     constraint.children.extend(sets)
 
@@ -114,14 +114,14 @@ def take_colon_pair(cursor: Cursor) -> tuple[Value, Value | None]:
     """Takes a word of the form `VALUE[:VALUE]` and returns its two parts."""
     text = cursor.text
     if not text:
-        cursor.missing("a resource")
+        cursor.raise_missing("a resource")
     at = cursor.at
     first, colon, second = text.partition(":")
     if ":" in second:
         cursor.fail(f"'{text}' has more than one ':'")
     cursor.at += 1
-    value = cursor.piece(at, 0, len(first))
-    return value, cursor.piece(at, len(first) + 1, len(text)) if colon else None
+    value = cursor.slice_as_value(at, 0, len(first))
+    return value, cursor.slice_as_value(at, len(first) + 1, len(text)) if colon else None
 
 
 # `location ID TARGET [NAME=VALUE ...] (SCORE: NODE | RULE [RULE ...])`.
@@ -202,7 +202,7 @@ class _SetBuilder:
         self.cursor = cursor
         self.last = last
         self.qualifier = qualifier
-        self.made: list[Element] = []
+        self.resource_sets: list[Element] = []
         """The finished `<resource_set>` elements."""
         self.members: list[Element] = []
         """The members of the current set."""
@@ -262,8 +262,8 @@ class _SetBuilder:
         else:
             self.all = is_true
         at = token.i + len(name) + 1
-        written = self.cursor.piece(token.number, at, at + len(value))
-        start = self.cursor.piece(token.number, token.i, token.i).start
+        written = self.cursor.slice_as_value(token.number, at, at + len(value))
+        start = self.cursor.slice_as_value(token.number, token.i, token.i).start
         self.options[name] = Value(written.text, written.start, written.end, start)
 
     def reject_option(self, token: _SetToken, name: str, value: str) -> NoReturn:
@@ -297,7 +297,7 @@ class _SetBuilder:
         name, colon, word = text.partition(":")
         if ":" in word:
             cursor.crash(f"'{text}' has more than one ':'", token.number)
-        value = cursor.piece(token.number, i, i + len(name))
+        value = cursor.slice_as_value(token.number, i, i + len(name))
         if not colon:
             return value, None
         schema = cursor.dialect.lists
@@ -309,7 +309,7 @@ class _SetBuilder:
                 self.fail(f"nothing after the ':' in '{text}'", token)
             message = f"unknown {self.qualifier} '{word}' in '{text}'"
             cursor.unknown(message, word, known, token.number)
-        second = cursor.piece(token.number, i + len(name) + 1, i + len(text))
+        second = cursor.slice_as_value(token.number, i + len(name) + 1, i + len(text))
         return value, second.with_text(stored)
 
     def close_set(self, closing: _SetToken | None = None) -> None:
@@ -329,7 +329,7 @@ class _SetBuilder:
             end, *(value.end for value in resource_set.attributes.values()), end
         )
         resource_set.children.extend(self.members)
-        self.made.append(resource_set)
+        self.resource_sets.append(resource_set)
         self.members = []
         self.value = self.begin = None
 
@@ -371,7 +371,7 @@ def read_sets(cursor: Cursor, qualifier: str, until: int, final_option: str = ""
         closing = _CLOSING_BRACKETS[builder.bracket.text]
         builder.fail(f"unclosed '{builder.bracket.text}'", builder.bracket, closing)
     builder.close_set()
-    return builder.made
+    return builder.resource_sets
 
 
 def _take_tokens(cursor: Cursor, until: int) -> list[_SetToken]:

@@ -9,7 +9,7 @@ from typing import NoReturn
 
 from hadoctor.model.crm.objects import Dialect
 from hadoctor.model.crm.session import COMMANDS
-from hadoctor.model.refusal import ConfigRefusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.crm import CrmWord, Statement
 from hadoctor.syntax.element import NO_CHILDREN, NOWHERE, Element, Value
@@ -54,7 +54,7 @@ class Cursor:
     # Reading words.
 
     @property
-    def more(self) -> bool:
+    def has_more(self) -> bool:
         """Returns whether any words are left."""
         return self.at < self.count
 
@@ -66,7 +66,7 @@ class Cursor:
     def take(self, what: str, form: str = "") -> int:
         """Takes any word, even an empty one, and returns its index."""
         if self.at >= self.count:
-            self.missing(what, form)
+            self.raise_missing(what, form)
         self.at += 1
         return self.at - 1
 
@@ -79,10 +79,10 @@ class Cursor:
                 return match
         return None
 
-    def need(self, pattern: re.Pattern[str], what: str, form: str = "") -> re.Match[str]:
+    def take_matching(self, pattern: re.Pattern[str], what: str, form: str = "") -> re.Match[str]:
         """Takes the current word and returns the match. Raises StatementError if the word does not
         match."""
-        return self.match(pattern) or self.missing(what, form)
+        return self.match(pattern) or self.raise_missing(what, form)
 
     def keyword(self, word: str) -> bool:
         """Takes the current word if it is `word`, ignoring case. Returns whether it did."""
@@ -92,12 +92,12 @@ class Cursor:
         return False
 
     def identifier(self, what: str = "an id") -> Value:
-        self.need(IDENTIFIER, what)
-        return self.whole()
+        self.take_matching(IDENTIFIER, what)
+        return self.word_as_value()
 
     def resource(self) -> Value:
-        self.need(RESOURCE, "the name of a resource")
-        return self.whole()
+        self.take_matching(RESOURCE, "the name of a resource")
+        return self.word_as_value()
 
     def head_id(self) -> Value | None:
         """Takes `$id=ID` or `ID:`, with which some statements begin, and returns the id."""
@@ -117,7 +117,7 @@ class Cursor:
 
     # Values and elements, with their positions in the text.
 
-    def whole(self, number: int | None = None) -> Value:
+    def word_as_value(self, number: int | None = None) -> Value:
         """Returns a whole word as a value. The default is the word that was taken last."""
         word = self.words[self.at - 1 if number is None else number]
         # `offsets` is None if the word appears in the source exactly as its text, without quotes or
@@ -137,7 +137,7 @@ class Cursor:
         """Returns a group of the match as `part` does, or None if the group did not match."""
         return self.part(match, group) if match and match[group] is not None else None
 
-    def piece(self, number: int, i: int, j: int) -> Value:
+    def slice_as_value(self, number: int, i: int, j: int) -> Value:
         """Returns the slice `[i:j]` of a word as a value."""
         word = self.words[number]
         return Value(word.text[i:j], *word.place(i, j))
@@ -175,7 +175,7 @@ class Cursor:
 
     # Errors. The methods that return NoReturn raise StatementError.
 
-    def missing(self, what: str, form: str = "") -> NoReturn:
+    def raise_missing(self, what: str, form: str = "") -> NoReturn:
         """Reports that the current word is missing or is not the expected `what`."""
         if self.at >= self.count:
             after = f" after '{self.texts[-1]}'" if self.count else ""
@@ -189,7 +189,7 @@ class Cursor:
     ) -> NoReturn:
         """Reports a syntax error at a word. `near` is a suggested spelling."""
         raise StatementError(
-            ConfigRefusal(Stage.SYNTAX, message, self.place(number), form, near=near)
+            ConfigRefusal(RefusalStage.SYNTAX, message, self.place(number), form, suggestion=near)
         )
 
     def unknown(
@@ -201,7 +201,7 @@ class Cursor:
 
     def crash(self, message: str, number: int | None = None, form: str = "") -> NoReturn:
         """Reports that the shell crashes on a word."""
-        raise StatementError(ConfigRefusal(Stage.CRASH, message, self.place(number), form))
+        raise StatementError(ConfigRefusal(RefusalStage.CRASH, message, self.place(number), form))
 
     def place(self, number: int | None = None) -> Span:
         """Returns the position of a word, by default the current one."""
@@ -314,7 +314,7 @@ def split_name_value(cursor: Cursor, at: int, equals: int) -> tuple[str, Value]:
 def _pair_without_value(cursor: Cursor, at: int) -> Element:
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
-    pair.attributes["name"] = cursor.whole(at)
+    pair.attributes["name"] = cursor.word_as_value(at)
     return pair
 
 

@@ -52,7 +52,7 @@ def read_group(cursor: Cursor) -> Element:
             group_id = group.id
             cursor.fail(f"duplicate member '{text}' in group '{group_id}'")
         cursor.at += 1
-        members[text] = member_reference(cursor, cursor.whole())
+        members[text] = member_reference(cursor, cursor.word_as_value())
     cursor.end_head(group)
     cursor.describe(group)
     read_sections(cursor, group, CONTAINER_LISTS, "params")
@@ -94,13 +94,13 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
     """Reads the agent and sets class, provider and type. A missing class or OCF provider gets the shell's
     default."""
     if not cursor.text:
-        cursor.missing("an agent", _AGENT_FORM)
+        cursor.raise_missing("an agent", _AGENT_FORM)
     text = cursor.text
     at = cursor.at
     parts: list[Value] = []
     start = 0
     for part in text.split(":", 3):
-        parts.append(cursor.piece(at, start, start + len(part)))
+        parts.append(cursor.slice_as_value(at, start, start + len(part)))
         start += len(part) + 1
     if len(parts) > 3:
         cursor.fail(f"the agent '{text}' has more than three parts", _AGENT_FORM)
@@ -141,12 +141,12 @@ def read_lists(
 
     `names` maps the keywords to their tags. `implicit` is the keyword that the first list may omit."""
     add = parent.children.append
-    if implicit and cursor.more and _can_start_list(cursor.text, names, ends):
+    if implicit and cursor.has_more and _can_start_list(cursor.text, names, ends):
         first = cursor.at
         nvset = _read_list(cursor, names[implicit], first, ends)
         if cursor.at > first:
             add(nvset)
-    while cursor.more and (keyword := _match_keyword(cursor.text, names)):
+    while cursor.has_more and (keyword := _match_keyword(cursor.text, names)):
         cursor.at += 1
         add(_read_list(cursor, names[keyword], cursor.at - 1, ends))
 
@@ -199,13 +199,15 @@ def read_operations(cursor: Cursor) -> Element:
     first = cursor.at
     if cursor.keyword("operations"):
         form = "operations $id=ID | operations $id-ref=ID"
-        id_attribute = cursor.id_or_reference() or cursor.missing("'$id=' or '$id-ref='", form)
+        id_attribute = cursor.id_or_reference() or cursor.raise_missing(
+            "'$id=' or '$id-ref='", form
+        )
         operations = cursor.begin("operations", first)
         operations.attributes[id_attribute[0].lower()] = id_attribute[1]
     else:
         # A span without its first item, the source, is a start and an end.
         operations = Element("operations", cursor.source, *cursor.place(first)[1:])
-    while cursor.more and cursor.keyword("op"):
+    while cursor.has_more and cursor.keyword("op"):
         operations.children.append(_read_operation(cursor))
     return cursor.end(operations)
 
@@ -304,7 +306,7 @@ def read_sections(
     `names` maps the keywords to their tags. A list that comes before everything else may omit the keyword
     `implicit`."""
     is_first = True
-    while cursor.more:
+    while cursor.has_more:
         keyword = cursor.text.lower()
         if operations and keyword in ("op", "operations"):
             parent.children.append(read_operations(cursor))
@@ -332,7 +334,7 @@ def read_bundle(cursor: Cursor) -> Element:
     bundle = cursor.begin_object("bundle")
     cursor.describe(bundle)
     parts = container_types(cursor.dialect.crmsh) + _BUNDLE_PARTS
-    while cursor.more:
+    while cursor.has_more:
         keyword = cursor.text.lower()
         if keyword in parts:
             _read_bundle_part(cursor, bundle, keyword)
@@ -385,7 +387,7 @@ def _set_bundle_attribute(cursor: Cursor, target: Element, pair: Element, number
 def _add_bundle_primitive(cursor: Cursor, bundle: Element, pairs: list[Element]) -> None:
     form = "primitive RSC"
     if not pairs:
-        cursor.missing("the primitive of the bundle", form)
+        cursor.raise_missing("the primitive of the bundle", form)
     if len(pairs) > 1:
         cursor.fail("a bundle has only one primitive, at its end", form, cursor.at - 1)
     name = pairs[0].attributes.get("name")

@@ -29,7 +29,7 @@ _OPERATOR_SYMBOLS = {
 
 def read_rules(cursor: Cursor) -> list[Element]:
     rules: list[Element] = []
-    while cursor.more and cursor.keyword("rule"):
+    while cursor.has_more and cursor.keyword("rule"):
         rules.append(_read_rule(cursor))
     return rules
 
@@ -90,8 +90,8 @@ def _read_expression(cursor: Cursor) -> Element:
 
 
 def _read_attribute_name(cursor: Cursor) -> Value:
-    cursor.need(IDENTIFIER, "the name of a node attribute", EXPRESSION_FORM)
-    return cursor.whole()
+    cursor.take_matching(IDENTIFIER, "the name of a node attribute", EXPRESSION_FORM)
+    return cursor.word_as_value()
 
 
 def _read_operator(cursor: Cursor) -> tuple[Value | None, Value]:
@@ -102,12 +102,12 @@ def _read_operator(cursor: Cursor) -> tuple[Value | None, Value]:
     if after.lower() not in OPERATORS or (colon and before.lower() not in types):
         if text in _OPERATOR_SYMBOLS:
             cursor.fail(f"unknown operator '{text}'", near=_OPERATOR_SYMBOLS[text])
-        cursor.missing("an operator", f"[{'|'.join(types)}:]{'|'.join(OPERATORS)}")
+        cursor.raise_missing("an operator", f"[{'|'.join(types)}:]{'|'.join(OPERATORS)}")
     at = cursor.at
     cursor.at += 1
     operator_start = len(before) + len(colon)
-    type = cursor.piece(at, 0, len(before)) if colon else None
-    return type, cursor.piece(at, operator_start, len(text))
+    type = cursor.slice_as_value(at, 0, len(before)) if colon else None
+    return type, cursor.slice_as_value(at, operator_start, len(text))
 
 
 def _set_value(cursor: Cursor, expression: Element, index: int) -> None:
@@ -146,7 +146,7 @@ _DATE_FIELDS = (
 
 def date_fields(cursor: Cursor) -> tuple[str, ...]:
     """Returns the fields that a duration or a date specification may have."""
-    return _DATE_FIELDS if cursor.dialect.five else (*_DATE_FIELDS, "moon")
+    return _DATE_FIELDS if cursor.dialect.is_crmsh_5_or_later else (*_DATE_FIELDS, "moon")
 
 
 def read_date(cursor: Cursor) -> Element:
@@ -154,14 +154,16 @@ def read_date(cursor: Cursor) -> Element:
     first = cursor.at - 1
     text = cursor.text
     if text.lower() not in DATE_OPERATIONS:
-        cursor.missing("a date operation", one_of(DATE_OPERATIONS))
+        cursor.raise_missing("a date operation", one_of(DATE_OPERATIONS))
     cursor.at += 1
     expression = cursor.begin("date_expression", first)
-    value = cursor.whole()
+    value = cursor.word_as_value()
     expression.attributes["operation"] = value.with_text(_DATE_ABBREVIATIONS.get(text, text))
     if text.lower() in ("lt", "gt"):
         index = cursor.take("a time")
-        expression.attributes["end" if text.lower() == "lt" else "start"] = cursor.whole(index)
+        expression.attributes["end" if text.lower() == "lt" else "start"] = cursor.word_as_value(
+            index
+        )
     elif text in ("in", "in_range"):
         # A range needs two fields: `start`, and `end` or a duration. A specification needs one.
         _read_date_fields(cursor, expression, "duration", (*_RANGE_LIMITS, *date_fields(cursor)), 2)
@@ -181,14 +183,14 @@ def _read_date_fields(
     with the given tag. A range with exactly `start` and `end` has no such child."""
     begin = cursor.at
     pairs: list[tuple[str, Value]] = []
-    while cursor.more and (pair := _take_date_field(cursor, names)):
+    while cursor.has_more and (pair := _take_date_field(cursor, names)):
         pairs.append(pair)
     if len(pairs) < minimum:
         form = "start=TIME end=TIME" if minimum == 2 else f"{names[0]}=RANGE"
         name = cursor.text.partition("=")[0]
         if "=" in cursor.text and name not in names:
             cursor.unknown(f"unknown date field '{name}'", name, names)
-        cursor.missing("a date field", form)
+        cursor.raise_missing("a date field", form)
     target = expression
     if {name for name, _ in pairs} != set(_RANGE_LIMITS):
         target = cursor.begin(tag, begin)
@@ -226,14 +228,14 @@ def reject_score(cursor: Cursor, what: str, form: str) -> NoReturn:
     """Raises StatementError for a word that should be a score with a colon. The colon must follow the score
     directly, and a space must follow the colon."""
     text = cursor.text
-    if cursor.more and cursor.at + 1 < cursor.count and cursor.texts[cursor.at + 1] == ":":
+    if cursor.has_more and cursor.at + 1 < cursor.count and cursor.texts[cursor.at + 1] == ":":
         cursor.fail(f"space between '{text}' and ':'", f"{text}: ...")
     score, colon, after = text.partition(":")
     if colon and after and (parse_score(score) or score.lower() in _NAMED_SCORES):
         cursor.fail(f"no space after the ':' in '{text}'", f"{score}: {after}")
     if parse_score(text) or text.lower() in _NAMED_SCORES:
         cursor.fail(f"no ':' after the score '{text}'", f"{text}: ...")
-    cursor.missing(what, form)
+    cursor.raise_missing(what, form)
 
 
 def set_score(element: Element, value: Value) -> None:

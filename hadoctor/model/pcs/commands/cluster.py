@@ -262,7 +262,7 @@ def clear_levels(cib: Cib, invocation: Invocation) -> None:
 
 def _parse_target(word: Word) -> dict[str, Word]:
     """Returns the attributes for the target of a fencing level."""
-    kind, value = word.typed()
+    kind, value = word.split_type()
     if kind == "attrib" and (pair := value.pair()):
         return {"target-attribute": pair.name, "target-value": pair.value}
     if kind not in _TARGET_ATTRIBUTES:
@@ -563,7 +563,7 @@ def _require_assignee(cib: Cib, invocation: Invocation) -> Element | None:
         for assignee in _find_assignees(cib, name, tag)
     ]
     if not matches:
-        cib.missing(name, "user or group", ("acl_group",))
+        cib.report_undefined(name, "user or group", ("acl_group",))
     return matches[0] if matches else None
 
 

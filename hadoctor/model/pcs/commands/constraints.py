@@ -103,7 +103,7 @@ def add_rule_to_location(cib: Cib, invocation: Invocation) -> None:
 def _parse_location_resource(cib: Cib, word: Word) -> tuple[str, Word]:
     """Returns the attribute (`rsc` or `rsc-pattern`) and the value for the resource of a location
     constraint."""
-    kind, value = word.typed()
+    kind, value = word.split_type()
     if kind == "regexp":
         return "rsc-pattern", value
     return "rsc", require_constraint_resource(cib, value if kind in ("", "resource") else word)

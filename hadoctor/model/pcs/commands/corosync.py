@@ -240,7 +240,7 @@ def update_config(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster node add")
 def add_node(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         for name, options in _parse_hosts(invocation.words):
             if not conf.node(name.text.partition(",")[0]):
                 _add_node(cib, conf, name, options)
@@ -249,7 +249,7 @@ def add_node(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster node remove", "cluster node delete")
 def remove_nodes(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         removed = {conf.node(word.text) for word in invocation.words}
         # pcs does not remove the last node.
         if remaining := [section for section in conf.nodelist.sections if section not in removed]:
@@ -281,7 +281,7 @@ def update_link(cib: Cib, invocation: Invocation) -> None:
 @command("cluster link remove", "cluster link delete")
 def remove_links(cib: Cib, invocation: Invocation) -> None:
     removed = {word.text for word in invocation.words}
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         # pcs does not remove the last link.
         if not removed.issuperset(map(str, conf.links)):
             totem = conf.totem
@@ -382,14 +382,14 @@ def _change_device(device: ConfSection, parts: Mapping[str, Sequence[Word]], at:
 
 @command("quorum device remove", "quorum device delete")
 def remove_device(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         conf.quorum.sections.clear()
         conf.update_votes(command_name_span(invocation))
 
 
 @command("quorum device heuristics remove", "quorum device heuristics delete")
 def remove_heuristics(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         for device in conf.quorum.sections:
             device.section("heuristics", invocation.at).settings.clear()
 
@@ -401,12 +401,12 @@ def enable_sbd(cib: Cib, invocation: Invocation) -> None:
     )
     if any(word.text.startswith("SBD_") for word in invocation.words):
         cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", invocation.at))
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         conf.diskless_sbd = not has_disks
         conf.update_votes(command_name_span(invocation))
 
 
 @command("stonith sbd disable")
 def disable_sbd(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.last(invocation):
+    for conf in cib.confs.latest_file(invocation):
         conf.diskless_sbd = False

@@ -21,7 +21,7 @@ from hadoctor.model.pcs.arguments import (
 from hadoctor.model.pcs.cib import Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.model.pcs.resources import CLONES, META, remove_references
-from hadoctor.model.refusal import Topic
+from hadoctor.model.refusal import RefusalTopic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
@@ -56,7 +56,7 @@ def ungroup(cib: Cib, invocation: Invocation) -> None:
         if (member := cib.named(name)) and cib.parent(member) is group:
             leaving[member] = None
         elif member:
-            cib.refuse(f"'{name.text}' is not in group '{group.id}'", name.at, Topic.MEMBER)
+            cib.refuse(f"'{name.text}' is not in group '{group.id}'", name.at, RefusalTopic.MEMBER)
     _remove_from_group(cib, group, list(leaving))
 
 

@@ -217,7 +217,7 @@ def add_operation(cib: Cib, invocation: Invocation) -> None:
     duplicates = (
         op
         for op in resources.operations_named(primitive, action.text)
-        if not op.attributes["name"].written
+        if not op.attributes["name"].is_in_text
         and resources.interval_seconds(op.get("interval") or "") == interval
     )
     from_agent = next(duplicates, None)

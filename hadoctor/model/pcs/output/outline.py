@@ -99,7 +99,7 @@ class OutlineEntry:
         self.children: list[OutlineEntry] = []
         self.end = line.at.end
         """The offset at which the entry ends, including its rows and children."""
-        self.doubtful = False
+        self.is_doubtful = False
         """Whether lost indentation leaves it unclear where this entry belongs."""
 
     @property
@@ -164,14 +164,16 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
             and _last_child_is(path[-1], "primitive")
             and path[-1].kind == "Group"
         ):
-            entry.doubtful = True
+            entry.is_doubtful = True
             path.clear()
         for ancestor in path:
             ancestor.end = line.at.end
         if path and _continues(path[-1], line, flat):
             path[-1].rows.append(line)
             continue
-        entry.doubtful |= flat and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
+        entry.is_doubtful |= (
+            flat and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
+        )
         (path[-1].children if path else top).append(entry)
         if len(path) < _MAX_DEPTH:
             path.append(entry)
@@ -412,7 +414,7 @@ def add_setting(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
 
 
 def add_rule(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
-    if entry.doubtful:
+    if entry.is_doubtful:
         raise NotUnderstoodError("without indentation, it is not clear how rules nest", entry.at)
     if entry.kind == "Rule" and entry.children:
         rule = cib.put(parent, "rule", entry, parse_options(entry.items))

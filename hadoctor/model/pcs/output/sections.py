@@ -195,7 +195,7 @@ def add_resource(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
         cib.skip("a line was not understood: its label is missing", entry.rows[1].at)
     if entry.kind == "primitive" and not ({"class", "type"} <= attributes.keys()):
         raise NotUnderstoodError("the output does not show the agent", entry.line.at)
-    if entry.doubtful:
+    if entry.is_doubtful:
         why = "without indentation, it is not clear whether this is in the group above"
         cib.skip(why, entry.line.at)
     element = cib.put(parent, entry.kind.lower(), entry, attributes)

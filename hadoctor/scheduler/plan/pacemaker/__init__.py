@@ -68,7 +68,7 @@ class ActionCause(NamedTuple):
     actions: tuple[PredictedAction, ...]
     links: dict[str, str]
     """Maps resources that were not edited to how they depend on another resource that has an action."""
-    later: frozenset[PredictedAction] = frozenset()
+    later_actions: frozenset[PredictedAction] = frozenset()
     """The actions that follow in a later transition."""
     minimal: bool = True
     """False if the search did not narrow the edits down."""
@@ -98,7 +98,7 @@ class PacemakerPrediction(NamedTuple):
     """The scheduler and its version."""
     commits: tuple[Effects, ...] = ()
     """The effects of each commit, in order."""
-    deferred: Effects = Effects()
+    effects_after_maintenance: Effects = Effects()
     """What the change would add when maintenance ends and all resources are managed again."""
     pending: tuple[PredictedAction, ...] = ()
     """What the cluster would do without the change."""
@@ -111,7 +111,7 @@ class PacemakerPrediction(NamedTuple):
     """The assumptions on which the prediction rests."""
     verdict: Verdict | None = None
     """Whether the cluster survives the loss of each node afterwards."""
-    survived: frozenset[str] | None = None
+    losses_survived_before: frozenset[str] | None = None
     """The nodes whose loss the cluster survived before the change; None if it survives every loss
     afterwards."""
 
@@ -123,5 +123,8 @@ class PacemakerPrediction(NamedTuple):
     def outcome(self) -> PlanOutcome:
         if self.rejected or self.unknown:
             return PlanOutcome.REJECTED if self.rejected else PlanOutcome.INCOMPLETE
-        disturbs = any(action.kind.disturbs for action in (*self.actions, *self.deferred.actions))
+        disturbs = any(
+            action.kind.disturbs
+            for action in (*self.actions, *self.effects_after_maintenance.actions)
+        )
         return PlanOutcome.DISRUPTIVE if disturbs else PlanOutcome.HARMLESS

@@ -168,7 +168,7 @@ class PcsInterpreter:
                 # `dispatch` is the handler, and the command without its name.
                 dispatch[0](cib, dispatch[1])
             except MisspeltError as error:
-                raise RejectedError(f"{error.why}{did_you_mean(error.near)}") from None
+                raise RejectedError(f"{error.why}{did_you_mean(error.suggestion)}") from None
             except NotUnderstoodError as error:
                 raise UnpredictableError(f"the command was not understood: {error.why}") from None
             if refused := [refusal for refusal in cib.notices.refusals if refusal.refused]:

@@ -71,7 +71,7 @@ class SimulatedStatus:
         Validation takes half of the time of a run, so callers ask for it only once for each
         configuration."""
         overrides = {"validate-with": "none"} if self.schema_is_current and not validate else {}
-        configuration = pacemaker.once(
+        configuration = pacemaker.cached(
             _render_without_monitors if self.assumed else _render_configuration
         )
         head = tostring(Element("cib", self.attributes | overrides), short_empty_elements=False)
@@ -204,7 +204,7 @@ def _restart_parameters(resource: Resource) -> str:
 
     The result is empty if the agent cannot reload."""
     # `facts` is the metadata of the agent. A presumed copy of a known agent may have been changed.
-    agent = resource.facts
+    agent = resource.agent_metadata
     if agent is None or agent.is_presumed_copy or resource.is_fencing:
         return ""
     actions, parameters = {action.name for action in agent.actions}, agent.parameters.items()

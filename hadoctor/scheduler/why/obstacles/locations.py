@@ -36,7 +36,7 @@ def location_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
             yield LocationObstacle(cluster, location, goal)
     symmetric = pacemaker.property("symmetric-cluster")
     if symmetric and values.boolean(symmetric.value or "") is False:
-        yield from (OptIn(cluster, resource, goal) for resource in pacemaker.top)
+        yield from (OptIn(cluster, resource, goal) for resource in pacemaker.top_level_resources)
     if goal.node and goal.resource:
         yield NoPreference(cluster, goal)
 
@@ -77,7 +77,9 @@ def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
         draft.add_location(moved.id, goal.node, "INFINITY", PROMOTED if promoted else "")
 
     if not moved.clone:
-        text = f"move it, and remove the constraint later with: {cluster.shell.clear(moved.id)}"
+        text = (
+            f"move it, and remove the constraint later with: {cluster.shell.clear_move(moved.id)}"
+        )
         return [RemedyOption(RemedyStep(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
     command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
     return [RemedyOption(RemedyStep(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
@@ -150,13 +152,13 @@ class LocationObstacle(Obstacle):
         name = location.element.get("rsc") or ""
         clearable_ids = f"cli-prefer-{name}", f"cli-ban-{name}-on-{location.node}"
         others = (other for other in cluster.pacemaker.locations if other is not location)
-        # `clear` removes all constraints that moves and bans of the resource have left, so it is proposed
-        # only if this is the only one.
+        # `clear_move` removes all constraints that moves and bans of the resource have left, so it is
+        # proposed only if this is the only one.
         if location.id in clearable_ids and not any(
             other.id.startswith(LEFTOVER_PREFIXES) and other.element.get("rsc") == name
             for other in others
         ):
-            command = cluster.shell.clear(name)
+            command = cluster.shell.clear_move(name)
         yield self._lifting_option(f"remove location '{location.id}'", command)
 
 
@@ -325,7 +327,7 @@ def describe_attributes(cluster: ClusterView, rules: Sequence[Element]) -> Itera
         if by_value:
             groups = (f"{value} on {listed(nodes)}" for value, nodes in by_value.items())
             yield f"{name} is {'; '.join(groups)}"
-        if writer := cluster.pacemaker.once(ping_resources).get(name):
+        if writer := cluster.pacemaker.cached(ping_resources).get(name):
             yield f"{name} is set by {cluster.describe_resource(writer.id)}"
 
 
@@ -386,7 +388,7 @@ def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | No
         f"no {name}" if value is None else f"{name}={value}" for name, value in changes.items()
     )
     for name in changes:
-        if writer := cluster.pacemaker.once(ping_resources).get(name):
+        if writer := cluster.pacemaker.cached(ping_resources).get(name):
             if node not in nodes_of(writer, cluster.outcome.now):
                 if node in nodes_of(writer, cluster.outcome.after):
                     return RemedyStep(f"wait until '{writer.id}' has started and has set {name}")

@@ -64,7 +64,7 @@ def _ping_attributes(cluster: ClusterView, node: str) -> dict[str, str]:
     """Returns the attributes that ping resources set when they start on a node that returns."""
     return {
         name: str(full_ping_score(writer))
-        for name, writer in cluster.pacemaker.once(ping_resources).items()
+        for name, writer in cluster.pacemaker.cached(ping_resources).items()
         if writer.clone
         and not writer.passive
         and name not in cluster.attributes[node]
@@ -113,7 +113,9 @@ class StandbyOrMaintenance(_UnavailableNode):
         shell, commands = self.cluster.shell, []
         if self.cluster.permanent_span(self.node, self.name):
             commands.append(
-                (shell.online if self.kind is FactorKind.STANDBY else shell.ready)(self.node)
+                (shell.online if self.kind is FactorKind.STANDBY else shell.end_node_maintenance)(
+                    self.node
+                )
             )
         if self.cluster.has_transient(self.node, self.name):
             commands.append(shell.end_transient(self.node, self.name))
