@@ -9,8 +9,6 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.defect import STOP_INTENTS, Intent
-from hadoctor.diagnosis.account import bundle_paths as bundle_paths
-from hadoctor.diagnosis.account import main_incident as main_incident
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, count_urgent, is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.facts import Unknown

@@ -1,30 +1,43 @@
 """The board: the terminal report of `hadoctor diagnose` for one node.
 
-It has a status line for each layer (corosync, quorum, fencing and so on), then the current problems with
-the likeliest cause first, then the less urgent findings. The last line says whether the node is healthy."""
+It rates the layers (corosync, quorum, fencing and so on), then shows the current problems with the likeliest
+cause first, then the less urgent findings. Without -v, it has as much detail as fits on one screen."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.graph import (
     causal_role,
     count_urgent,
+    is_current_problem,
     layer_of,
     layer_of_code,
     report_section,
 )
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing
+from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Hint, HintKind, Reported, Severity, guided
-from hadoctor.report.entry import finding_lines, full_entry_lines
+from hadoctor.phrase import listed
+from hadoctor.report.entry import (
+    finding_lines,
+    full_entry_lines,
+    group_by_defect,
+    repeated_lines,
+    scheduler_reason,
+    severity_and_code,
+    short_lines,
+    single_line,
+    with_best_evidence,
+)
 from hadoctor.report.fold import ShownFinding, covers, fold
 from hadoctor.report.gaps import format_reason, unchecked_sentences
 from hadoctor.report.summary import skipped_lines
+from hadoctor.report.terminal import wrapped
 from hadoctor.report.text import HANG, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 from hadoctor.source import shown
@@ -45,19 +58,21 @@ BOARD_SIGNS = {
     Severity.ERROR: ("error", "✗"),
 }
 UNKNOWN_SIGN = ("dim", "–")
+AFFECTED = ("warning", "~")
+"""The style and sign for a node that suffers from a cause elsewhere."""
+SIGN_LABELS = {
+    BOARD_SIGNS[Severity.ERROR]: "",
+    BOARD_SIGNS[Severity.WARNING]: "",
+    AFFECTED: "affected: ",
+    BOARD_SIGNS[None]: "",
+    UNKNOWN_SIGN: "not checked: ",
+}
+"""The order of the signs in a status line, and the words for those that need some."""
 RUNTIME_PREFIX = "RUN"
 """The code prefix of the rules that check the running cluster."""
 DECISIVE_RULES = ("FW001", "TIM001", "TIM003")
 """The rules without which a layer cannot be called healthy: they check that cluster traffic passes and that
 the clock is right. The other rules of those layers check how the firewall and the clock are managed."""
-REQUIRED_PARTS = {
-    "corosync": (ClusterPart.CONFIGURATION, ClusterPart.MEMBERSHIP),
-    "quorum": (ClusterPart.QUORUM,),
-    "pacemaker": (ClusterPart.CIB, ClusterPart.RESOURCES),
-    "resources": (ClusterPart.RESOURCES,),
-    "fencing": (ClusterPart.FENCING,),
-}
-"""The parts of a node's state that must be known before each layer is called healthy."""
 SECTION_TITLES = {
     When.STATE: "in the current state:",
     When.SETUP: "in the configuration:",
@@ -67,7 +82,40 @@ SECTION_TITLES = {
 LAYER_WIDTH = 10
 """The width of the column with the layer names."""
 COLUMNS = 110
-"""The width of the board if the output is not a terminal."""
+"""The width of the table of layers if the output has no limit."""
+SCREEN_LINES = 23
+"""The lines that a terminal of 24 shows above the next prompt."""
+
+
+class Detail(NamedTuple):
+    """How much of a diagnosis is shown. A limit of None means all."""
+
+    evidence: int | None = None
+    """The maximum number of pieces of evidence for a finding."""
+    consequences: int | None = None
+    """The maximum number of consequences that are listed below a cause. The others are counted."""
+    causes: int | None = None
+    """The maximum number of causes that are listed. The others are counted."""
+    standing: int | None = None
+    """The maximum number of those that are no current problem, if there is one."""
+    short: bool = False
+    """Whether only the first cause is shown in full."""
+    terse: bool = False
+    """Whether the other causes do without their fixes too."""
+    verbose: bool = False
+
+
+SCREEN_DETAILS = (
+    Detail(evidence=4, consequences=5, causes=12, standing=3),
+    Detail(evidence=3, consequences=4, causes=12, standing=3, short=True),
+    Detail(evidence=3, consequences=2, causes=6, standing=0, short=True),
+    Detail(evidence=2, consequences=1, causes=4, standing=0, short=True),
+    Detail(evidence=2, consequences=2, causes=4, standing=0, short=True, terse=True),
+    Detail(evidence=2, consequences=1, causes=3, standing=0, short=True, terse=True),
+)
+"""The levels of detail without -v, in the order in which they are tried."""
+LONG_REPORT_DETAIL = SCREEN_DETAILS[3]
+"""The level for a report that does not fit anyway, so that cutting more would gain nothing."""
 
 
 class BoardInfo(NamedTuple):
@@ -83,42 +131,82 @@ class BoardInfo(NamedTuple):
     """Whether only some rules were run."""
     plan: Plan | None = None
     """What `diagnose --fix` could do about the findings."""
+    next_step: str = ""
+    """A phrase with the command that plans repairs, if there is no `plan`."""
     incomplete: bool = False
     """Whether some checks were not possible. The caller reports which."""
     alone: bool = False
     """Whether only this node was diagnosed."""
-    recent: str = ""
-    """A line about the latest incident."""
     noted: tuple[Reported, ...] = ()
     """The info findings that the board names."""
 
 
 def document(report: Report, node_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
-    """Yields the lines of the whole board."""
+    """Yields the lines of the whole report. `columns` is its width, or 0 for no limit."""
     node_info = node_info._replace(noted=tuple(_notable_infos(report, node_info)))
-    yield [HANG, ("path", printable(node_info.head))]
-    yield from _layers(report, node_info, columns)
-    yield []
-    yield from body(report, node_info, verbose, columns)
+    causes = [with_remedy(node_info.plan, cause) for cause in fold_causes(report.causes)]
+    layers = list((_layer_table if verbose else _layer_summary)(report, causes, node_info, columns))
+
+    def render(detail: Detail) -> Lines:
+        yield [HANG, ("path", printable(node_info.head))]
+        yield from layers
+        yield []
+        yield from body(report, causes, node_info, detail, columns)
+
+    return fit_screen(report, render, repeat_cause(causes, columns), columns, verbose=verbose)
 
 
-def body(report: Report, node_info: BoardInfo, verbose: bool, columns: int) -> Lines:
-    """Yields the lines below the status lines of the layers."""
-    causes = fold_causes(report.causes)
-    repair_offer = ""
-    if node_info.plan is not None and causes:
-        repair_offer = describe_repairs(node_info.plan, causes[0].findings)
-    causes = [_with_next_step(node_info.plan, cause) for cause in causes]
-    yield from _problems(causes, verbose, columns)
-    if node_info.noted and not verbose:
+def fit_screen(
+    report: Report, render: Callable[[Detail], Lines], ending: Lines, columns: int, *, verbose: bool
+) -> Lines:
+    """Yields a report with the most detail that fits on a screen, below a line on what the cluster is doing.
+
+    If it is longer even with the least, or with `verbose`, that line and the `ending` follow, which repeats
+    what has scrolled away."""
+    doing = printable(report.account.headline)
+    headline: list[list[Piece]] = [[HANG, ("warning", doing)]] if doing else []
+    for detail in [Detail(verbose=True)] if verbose else SCREEN_DETAILS:
+        lines = [*headline, *render(detail)]
+        if sum(1 for _ in wrapped(lines, columns)) <= SCREEN_LINES:
+            yield from lines
+            return
+    yield from lines if verbose else (*headline, *render(LONG_REPORT_DETAIL))
+    if repeated := list(ending):
+        yield from ([], *headline, *repeated)
+
+
+def repeat_cause(causes: Sequence[FoldedCause], columns: int) -> Lines:
+    """Yields the first cause once more, unless it is a warning that can wait."""
+    for cause in causes[:1]:
+        if is_current_problem(cause.findings) or cause.shown.reported.severity is Severity.ERROR:
+            yield from repeated_lines(cause.shown.reported, columns)
+
+
+def body(
+    report: Report,
+    causes: Sequence[FoldedCause],
+    node_info: BoardInfo,
+    detail: Detail,
+    columns: int,
+    background: Iterable[list[Piece]] = (),
+) -> Lines:
+    """Yields the lines below the status of the layers. `background` follows the findings."""
+    yield from _problems(causes, detail, columns)
+    if detail.short:
+        node_info = node_info._replace(noted=())
+    if node_info.noted and not detail.verbose:
         yield [("plain", "for information:")]
         yield from (line for info in node_info.noted for line in short_lines(ShownFinding(info)))
         yield []
-    if node_info.recent:
-        yield [HANG, ("warning", printable(node_info.recent))]
-    yield from remaining_lines(report, verbose, columns)
+    yield from background
+    if report.account.recent:
+        yield [HANG, ("warning", printable(report.account.recent))]
+    yield from remaining_lines(report, detail.verbose, columns)
+    offer = node_info.next_step
+    if node_info.plan is not None and causes:
+        offer = describe_repairs(node_info.plan, causes[0].findings)
     severity_counts = Counter(reported.severity for cause in causes for reported in cause.findings)
-    yield from _closing_lines(report, node_info, severity_counts, repair_offer, verbose)
+    yield from _closing_lines(report, node_info, severity_counts, offer, detail.verbose)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -137,13 +225,62 @@ def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
         yield from skipped_lines(report)
 
 
-def _layers(report: Report, node_info: BoardInfo, columns: int) -> Lines:
+def status_line(signs: Mapping[str, Piece]) -> list[Piece]:
+    """Returns the layers grouped by their signs, such as `✗ firewall corosync  – not checked: time`."""
+    pieces: list[Piece] = []
+    for sign, label in SIGN_LABELS.items():
+        if names := " ".join(name for name in signs if signs[name] == sign):
+            style = "dim" if sign == UNKNOWN_SIGN else "plain"
+            pieces += [("plain", "  "), sign, (style, f" {label}{names}")]
+    return [*pieces[:1], HANG, *pieces[1:]]
+
+
+def _layer_summary(
+    report: Report, causes: Sequence[FoldedCause], node_info: BoardInfo, columns: int
+) -> Lines:
+    """Yields one line with the layers that are not fine, or with all layers if there are no findings.
+
+    If the node was not seen completely and no problem accounts for that, each layer that is not verified
+    gets a line with the reason."""
+    explains_gaps = report.unseen and not count_urgent([cause.findings for cause in causes])
+    signs, gaps = {}, []
+    for name in LAYERS:
+        if findings := _findings_of_layer(causes, name):
+            signs[name] = BOARD_SIGNS[max(reported.severity for reported in findings)]
+        elif name in node_info.unused:
+            continue
+        elif why_broken(report, name):
+            signs[name] = broken_sign(report)
+        elif not (why := why_unverified(report, name)):
+            signs |= {} if causes else {name: BOARD_SIGNS[None]}
+        elif explains_gaps:
+            gaps.append(_unverified_layer(name, why, columns))
+        else:
+            signs[name] = UNKNOWN_SIGN
+    if signs:
+        yield status_line(signs)
+    yield from gaps
+
+
+def _unverified_layer(name: str, why: str, columns: int) -> list[Piece]:
+    # The sign with its indentation, and the spaces around the name, take 5 columns.
+    text = shortened(printable(why), (columns or COLUMNS) - LAYER_WIDTH - 5)
+    return [_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), ("dim", text)]
+
+
+def _layer_table(
+    report: Report, causes: Sequence[FoldedCause], node_info: BoardInfo, columns: int
+) -> Lines:
     """Yields the status line of each layer: its worst finding, why it is not verified, or that it is
     healthy."""
-    causes = fold_causes(report.causes)
+    columns = columns or COLUMNS
     for name in LAYERS:
         findings = _findings_of_layer(causes, name)
         worst = max((reported.severity for reported in findings), default=None)
+        if worst is None and (breach := why_broken(report, name)):
+            text = shortened(printable(breach), columns - LAYER_WIDTH - 5)
+            yield [_sign(broken_sign(report)), ("plain", f" {name:<{LAYER_WIDTH}} {text}")]
+            continue
         if worst is None:
             why = (
                 "not used on this node"
@@ -151,16 +288,13 @@ def _layers(report: Report, node_info: BoardInfo, columns: int) -> Lines:
                 else why_unverified(report, name)
             )
             if why:
-                # The sign with its indentation, and the spaces around the name, take 5 columns.
-                room = columns - LAYER_WIDTH - 5
-                text = ("dim", shortened(printable(why), room))
-                yield [_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), text]
+                yield _unverified_layer(name, why, columns)
             else:
                 yield [_sign(BOARD_SIGNS[None]), *_healthy_layer(node_info, name, columns)]
             continue
         first, *others = [reported for reported in findings if reported.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
-        # As above, and one more column for the space after the code.
+        # The sign with its indentation, and the spaces around the name and the code, take 6 columns.
         room = columns - LAYER_WIDTH - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
@@ -197,7 +331,7 @@ def _notable_infos(report: Report, node_info: BoardInfo) -> Iterator[Reported]:
             rule
             and rule.noted
             and name not in (*done_layers, *node_info.unused)
-            and not why_unverified(report, name)
+            and not (why_unverified(report, name) or why_broken(report, name))
         ):
             done_layers.add(name)
             yield reported
@@ -214,23 +348,36 @@ def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]
     return [("plain", f" {name}")]
 
 
+def why_broken(report: Report, name: str) -> str:
+    """Returns what breaks an invariant of a layer, or an empty string."""
+    seen = report.health.of_layer(name) if report.health else None
+    return seen.text if seen and seen.status is Status.BROKEN else ""
+
+
+def broken_sign(report: Report) -> Piece:
+    """Returns the sign of a layer with a broken invariant but no finding. Either the cause is in another
+    layer, or the user ignores its rule."""
+    has_cause = any(is_current_problem(cause.findings) for cause in report.causes)
+    return AFFECTED if has_cause else BOARD_SIGNS[Severity.WARNING]
+
+
 def why_unverified(report: Report, name: str) -> str:
     """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
     enough: the live state must be known too."""
     skips = [skip for skip in report.skipped if layer_of_code(skip.code) == name]
     checked = any(layer_of_code(code) == name for code in report.checked)
-    unseen = next(
-        (entry.why for entry in report.unseen if entry.part in REQUIRED_PARTS.get(name, ())), None
-    )
+    seen = report.health.of_layer(name) if report.health else None
+    if seen and seen.status is Status.OFF:
+        return seen.text
+    unseen = ""
+    if seen and seen.status is Status.NOT_SEEN:
+        unseen = format_reason(seen.gap) if seen.gap else seen.text
     if not checked:
-        why = (
-            format_reason(unseen)
-            if unseen
-            else next((skip.why for skip in skips), "no rule was selected")
+        return (
+            f"not checked: {unseen or next((skip.why for skip in skips), 'no rule was selected')}"
         )
-        return f"not checked: {why}"
-    if unseen is not None:
-        return f"configuration checked, live state unavailable: {format_reason(unseen)}"
+    if unseen:
+        return f"configuration checked, live state unavailable: {unseen}"
     runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
     if runtime_skip and not any(
         code.startswith(RUNTIME_PREFIX) and layer_of_code(code) == name for code in report.checked
@@ -250,50 +397,104 @@ def _sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problems(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lines:
-    """Yields the current problems in full, then the other findings by section.
+def _problems(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
+    """Yields the current problems, then the other findings by section, then those that are only counted.
 
-    Without `verbose`, those others are shortened if they are only warnings or if there is a current
+    Without -v, a finding in a section is shown in full only if it is an error and there is no current
     problem."""
+    causes, unlisted = select_causes(causes, detail)
     count = count_urgent([cause.findings for cause in causes])
-    problems, causes = causes[:count], causes[count:]
-    yield from full_cause_lines(problems, columns, verbose=verbose)
+    yield from full_cause_lines(causes[:count], columns, detail)
     for when, title in SECTION_TITLES.items():
-        brief = False
-        for number, cause in enumerate(
-            cause for cause in causes if report_section(cause.findings) is when
-        ):
-            if not number:
-                yield [("plain", title)]
-            urgent = not problems and cause.shown.reported.severity is Severity.ERROR
-            brief = not verbose and not urgent
-            yield from (
-                short_lines(cause.shown) if brief else full_entry_lines([cause.shown], columns)
-            )
-            yield from cause_hint_lines(cause, verbose=verbose)
-            yield from _consequences(cause.follows)
-            if not brief:
-                yield []
-        if brief:
-            yield []
+        section = [cause for cause in causes[count:] if report_section(cause.findings) is when]
+        lines: list[list[Piece]] = [[("plain", title)]] if section else []
+        for cause in section:
+            reported = cause.shown.reported
+            if detail.short and cause is not causes[0]:
+                lines.append(_cause_in_one_line(cause, columns))
+            elif detail.verbose or (not count and reported.severity is Severity.ERROR):
+                lines += [*_cause_lines(cause, detail, columns), []]
+            else:
+                lines += _cause_lines(cause, detail, columns, with_evidence=False)
+        yield from (*lines, []) if lines and lines[-1] else lines
+    yield from unlisted
 
 
-def full_cause_lines(causes: Sequence[FoldedCause], columns: int, *, verbose: bool) -> Lines:
-    """Yields each cause with its code frame, hints and consequences."""
+def select_causes(
+    causes: Sequence[FoldedCause], detail: Detail
+) -> tuple[Sequence[FoldedCause], list[list[Piece]]]:
+    """Returns the causes to list, and the line that counts the others, if there are any. A cause that is
+    repeated for each peer or direction is listed once."""
+    if detail.causes is None:
+        return causes, []
+    merged = []
+    for group in group_by_defect([cause.shown.reported for cause in causes]):
+        first, *others = (causes[number] for number in group)
+        follows = tuple(reported for cause in (first, *others) for reported in cause.follows)
+        similar = tuple(cause.shown.reported for cause in others)
+        merged.append(first._replace(follows=follows, similar=similar))
+    limit = detail.causes
+    if detail.standing is not None and (count := count_urgent([one.findings for one in merged])):
+        limit = min(limit, count + detail.standing)
+    unlisted = sorted((one.shown.reported for one in merged[limit:]), key=lambda r: -r.severity)
+    if not unlisted:
+        return merged, []
+    counts = Counter(reported.severity.word for reported in unlisted)
+    numbers = listed(plural(number, f"more {word}") for word, number in counts.items())
+    codes = listed(dict.fromkeys(reported.code for reported in unlisted), 4)
+    return merged[:limit], [[HANG, (unlisted[0].severity.word, f"-v shows {numbers}: {codes}")]]
+
+
+def _cause_in_one_line(cause: FoldedCause, columns: int) -> list[Piece]:
+    reported, more = cause.shown.reported, _count_more(len(cause.follows) + len(cause.similar))
+    return single_line(severity_and_code(reported), reported.finding.message, more, columns)
+
+
+def full_cause_lines(causes: Sequence[FoldedCause], columns: int, detail: Detail) -> Lines:
+    """Yields each cause with its evidence, hints and consequences. In a short report, all but the first
+    have only their message, their fix and one consequence."""
     for number, cause in enumerate(causes):
         # The first cause gets a title, and all others share one.
         if number < 2:
-            first = "probable cause" if cause.follows else "found"
+            first = "probable cause" if cause.follows or cause.has_incident else "found"
             yield [("plain", "also found:" if number else f"{first}:")]
-        yield from full_entry_lines([cause.shown], columns)
-        yield from cause_hint_lines(cause, verbose=verbose)
-        yield from _consequences(cause.follows)
-        yield []
+        if not number or not detail.short:
+            yield from (*_cause_lines(cause, detail, columns), [])
+            continue
+        if detail.terse:
+            # The message of a current problem is never cut.
+            yield _cause_in_one_line(cause, 0)
+        else:
+            yield from short_lines(cause.shown)
+            yield from _related_line("likewise", cause.similar, columns)
+            yield from _related_line("consequence", sorted(cause.follows, key=_impact_key), columns)
+        if number == len(causes) - 1:
+            yield []
 
 
-def cause_hint_lines(cause: FoldedCause, *, verbose: bool) -> Lines:
-    if cause.leads:
-        yield from hint_lines(cause.shown.reported, cause.leads, verbose=verbose)
+def _cause_lines(
+    cause: FoldedCause, detail: Detail, columns: int, *, with_evidence: bool = True
+) -> Lines:
+    reported = cause.shown.reported
+    if with_evidence:
+        best = cause.shown._replace(reported=with_best_evidence(reported, detail.evidence))
+        yield from full_entry_lines([best], columns)
+    else:
+        yield from short_lines(cause.shown)
+    yield from _related_line("likewise", cause.similar, 0)
+    yield from hint_lines(reported, cause.leads, detail)
+    yield from _consequences(cause.follows, detail, columns)
+
+
+def _related_line(label: str, findings: Sequence[Reported], columns: int) -> Lines:
+    """Yields a line with the first of the findings and the number of the others, if there are any."""
+    for first in findings[:1]:
+        start = [("gutter", "  = "), ("plain", f"{label}: ")]
+        yield single_line(start, first.finding.message, _count_more(len(findings) - 1), columns)
+
+
+def _count_more(number: int) -> str:
+    return f" (+{number} more)" if number else ""
 
 
 class FoldedCause(NamedTuple):
@@ -305,6 +506,10 @@ class FoldedCause(NamedTuple):
     """The consequences that are listed below it."""
     leads: tuple[Hint, ...] = ()
     """The hints at what is behind it."""
+    similar: tuple[Reported, ...] = ()
+    """The same finding for other peers or directions."""
+    has_incident: bool = False
+    """Whether the logs show the incident that belongs to it."""
 
     @property
     def findings(self) -> tuple[Reported, ...]:
@@ -335,71 +540,45 @@ def _with_consequences(shown_finding: ShownFinding, by_finding: dict[int, Cause]
     uncovered = tuple(reported for reported in consequences if reported not in covered)
     hints = tuple(dict.fromkeys(hint for cause in causes for hint in cause.leads))
     return FoldedCause(
-        shown_finding._replace(covered=(*shown_finding.covered, *covered)), uncovered, hints
+        shown_finding._replace(covered=(*shown_finding.covered, *covered)),
+        uncovered,
+        hints,
+        has_incident=any(cause.incident for cause in causes),
     )
 
 
-def _with_next_step(plan: Plan | None, cause: FoldedCause) -> FoldedCause:
+def with_remedy(plan: Plan | None, cause: FoldedCause) -> FoldedCause:
+    """Returns the cause with a next step; see `with_next_step`."""
     shown_finding = cause.shown
     return cause._replace(
         shown=shown_finding._replace(reported=with_next_step(plan, shown_finding.reported))
     )
 
 
-def short_lines(shown_finding: ShownFinding) -> Lines:
-    """Yields the short form of a finding, without a code frame."""
-    finding, word = shown_finding.reported.finding, shown_finding.reported.severity.word
-    yield [
-        HANG,
-        (word, word),
-        ("plain", " "),
-        ("code", shown_finding.reported.code),
-        ("plain", f" {printable(finding.message)}"),
-        ("dim", _location(shown_finding.reported)),
-    ]
-    yield from _reason(shown_finding.reported, "  ")
-    if finding.fix:
-        yield [
-            ("gutter", "  = "),
-            ("plain", "fix: "),
-            HANG,
-            ("plain", printable(finding.fix.title)),
-        ]
+def _consequences(findings: Sequence[Reported], detail: Detail, columns: int) -> Lines:
+    """Yields the consequences of a cause. If there is a limit, one that is repeated for each peer or
+    direction is listed once, and those that users notice most are chosen."""
+    groups = [[number] for number in range(len(findings))]
+    if detail.consequences is not None:
+        ranked = sorted(group_by_defect(findings), key=lambda same: _impact_key(findings[same[0]]))
+        groups = sorted(ranked[: detail.consequences])
+    if findings:
+        omitted = len(findings) - sum(map(len, groups))
+        yield [("plain", "  consequences"), ("dim", _count_more(omitted)), ("plain", ":")]
+    for first, *others in groups:
+        reported = findings[first]
+        yield single_line(
+            [("plain", " " * 6), *severity_and_code(reported)],
+            reported.finding.message,
+            f" (+{len(others)} alike)" if others else "",
+            columns if detail.short else 0,
+        )
+        yield from scheduler_reason(reported, " " * 7)
 
 
-def _reason(reported: Reported, indent: str) -> Lines:
-    """Yields the scheduler's reason for a stopped resource, which even the short forms show."""
-    finding = reported.finding
-    if isinstance(finding.data, KeptFromRunning) and finding.data.explained:
-        yield [
-            ("gutter", f"{indent}= "),
-            ("plain", "why: "),
-            HANG,
-            ("plain", printable(finding.why)),
-        ]
-
-
-def _location(reported: Reported) -> str:
-    """Returns the file and line of a finding. A command's output or a single line needs no location."""
-    at = reported.finding.at
-    in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
-    return f" ({printable(at.source.name)}:{at.line})" if in_file else ""
-
-
-def _consequences(findings: Iterable[Reported]) -> Lines:
-    for number, reported in enumerate(findings):
-        if not number:
-            yield [("plain", "  consequences:")]
-        yield [
-            ("plain", "      "),
-            (reported.severity.word, reported.severity.word),
-            ("plain", " "),
-            ("code", reported.code),
-            ("plain", " "),
-            HANG,
-            ("plain", printable(reported.finding.message)),
-        ]
-        yield from _reason(reported, "        ")
+def _impact_key(reported: Reported) -> tuple[int, bool]:
+    """Returns a sort key that puts errors first, and among them those about resources."""
+    return -reported.severity, layer_of(reported) != "resources"
 
 
 def _closing_lines(
@@ -416,7 +595,8 @@ def _closing_lines(
     errors, warnings = severity_counts[Severity.ERROR], severity_counts[Severity.WARNING]
     infos = report.count(Severity.INFO) - len(node_info.noted)
     more = [f"hadoctor rule {report.findings[0].code}"] if errors or warnings else []
-    hidden = [plural(infos, "info finding")] if infos else []
+    hidden = ["details"] if errors or warnings else []
+    hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
@@ -441,10 +621,20 @@ def _closing_lines(
         next_step = f"; {repair_offer}" if repair_offer else ""
         yield [HANG, ("error" if errors else "warning", totals), ("plain", next_step)]
         return
-    if report.broken or report.unreadable or node_info.incomplete:
+    if report.account.lost:
+        yield [("warning", "no findings yet, but a node was lost a moment ago")]
+    elif report.broken or report.unreadable or node_info.incomplete:
         yield [("warning", "no problems found, but not everything could be checked")]
     elif node_info.selected:
         yield [("good", "the selected rules found no problems")]
+    elif not unseen and report.health and report.health.problems:
+        first = report.health.problems[0]
+        doubt = (
+            "the cluster is not healthy"
+            if first.status is Status.BROKEN
+            else "not everything could be seen"
+        )
+        yield [HANG, ("warning", printable(f"no findings, but {doubt}: {first.text}"))]
     elif not unseen:
         yield [HANG, ("good", f"healthy{f': {node_info.state}' if node_info.state else ''}")]
     elif any(entry.part is not ClusterPart.CONFIGURATION for entry in report.unseen):
@@ -503,16 +693,14 @@ def style_detail(line: str) -> Piece:
     return DIFF_STYLES.get(line[:1], "dim"), printable(line.expandtabs(4))
 
 
-def hint_lines(
-    reported: Reported, hints: Sequence[Hint], *, verbose: bool
-) -> Iterator[list[Piece]]:
-    """Yields the lines for the hints of a cause. For a symptom each kind of hint gets a title; otherwise
-    hints are as short as a `why` line."""
+def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lines:
+    """Yields the lines for the hints of a cause. For a symptom each kind of hint gets a title, if there is
+    room; otherwise hints are as short as a `why` line."""
     for kind in dict.fromkeys(hint.kind for hint in hints):
-        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN
+        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN and not detail.short
         shows_many = prominent or kind is HintKind.ORIGIN
         max_hints, max_lines = (
-            (None, None) if verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
+            (None, None) if detail.verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
         )
         redacted = [redact_hint(hint) for hint in hints if hint.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{HINT_LABELS[kind]}: ")]

@@ -1,5 +1,5 @@
-"""The terminal report of `diagnose --all`: a status table with a column for each node, then the causes as
-in `board`. Findings that the nodes share are shown once. The last line says where to look first."""
+"""The terminal report of `diagnose --all`: the status of each node, then the causes as in `board`. Findings
+that the nodes share are shown once."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS
 from hadoctor.collect.bundle.tree import NOT_COLLECTED
+from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, is_current_problem, layer_of
 from hadoctor.engine import Cause
@@ -21,13 +22,23 @@ from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.board import (
+    AFFECTED,
     BOARD_SIGNS,
+    COLUMNS,
     LAYER_WIDTH,
     UNKNOWN_SIGN,
     BoardInfo,
+    Detail,
     Lines,
     body,
+    broken_sign,
+    fit_screen,
+    fold_causes,
+    repeat_cause,
+    status_line,
+    why_broken,
     why_unverified,
+    with_remedy,
 )
 from hadoctor.report.fold import fold
 from hadoctor.report.gaps import unchecked_sentences
@@ -44,8 +55,6 @@ if TYPE_CHECKING:
 
 MAX_SUMMARY_CAUSES = 8
 """The maximum number of causes that `summary` lists."""
-AFFECTED = ("warning", "~")
-"""The style and sign for a node that suffers from a cause elsewhere."""
 UNREACHABLE = ("error", "?")
 LEGEND = {
     BOARD_SIGNS[Severity.ERROR]: "error",
@@ -65,29 +74,49 @@ def document(
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
     gaps = [*_unchecked_lines(diagnosis, names), *_unreachable_lines(diagnosis)]
-    when, background = f"checked in {snapshots.seconds:.1f} s", []
+    when = f"checked in {snapshots.seconds:.1f} s"
     if snapshots.origins:
         when = describe_collection_time(diagnosis)
-        background = list(bundle_lines(diagnosis, verbose=verbose))
         gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
-    yield [HANG, ("path", f"{count}: {describe_targets(report)} ({when})")]
-    yield from _layers(diagnosis, names, columns)
-    yield []
-    yield from background
+    rows = _signs_by_layer(diagnosis)
+    layers = list(_layer_table(names, rows, columns) if verbose else _layer_summary(names, rows))
     # The body leaves out the nodes that could not be checked and their unknown state: `gaps` has the lines
     # about those.
     shown = report._replace(
         findings=tuple(_with_nodes(reported, names) for reported in report.findings),
-        causes=tuple(with_nodes(cause, names, repeats=verbose) for cause in report.causes),
+        causes=tuple(with_nodes(cause, names, repeats=True) for cause in report.causes),
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
+    causes = [with_remedy(None, cause) for cause in fold_causes(shown.causes)]
     board_info = BoardInfo(
-        "", describe_state(diagnosis.facts), selected=selected, incomplete=bool(gaps)
+        f"{count}: {describe_targets(report)} ({when})",
+        describe_state(diagnosis.facts),
+        selected=selected,
+        next_step=_repair_command(diagnosis),
+        incomplete=bool(gaps),
     )
-    yield from body(shown, board_info._replace(recent=diagnosis.recent), verbose, columns)
-    yield from gaps
-    yield from _first_cause(report.causes, names)
+
+    def render(detail: Detail) -> Lines:
+        yield [HANG, ("path", board_info.head)]
+        yield from layers
+        yield []
+        background = bundle_lines(diagnosis, detail) if snapshots.origins else ()
+        yield from body(shown, causes, board_info, detail, columns, background)
+        yield from gaps
+
+    return fit_screen(report, render, repeat_cause(causes, columns), columns, verbose=verbose)
+
+
+def _repair_command(diagnosis: Diagnosis) -> str:
+    """Returns a phrase with the command that plans repairs, if live nodes have a current problem."""
+    snapshots = diagnosis.snapshots
+    if not snapshots.visits or not any(
+        is_current_problem(cause.findings) for cause in diagnosis.report.causes
+    ):
+        return ""
+    nodes = ["--all"] if snapshots.asked_from else ["--on", snapshots.visits[0].route.destination]
+    return printable(sh("look for repairs: hadoctor diagnose {} --fix-cluster --dry-run", nodes))
 
 
 def summary(diagnosis: Diagnosis) -> Lines:
@@ -118,8 +147,8 @@ def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
     return cause._replace(finding=first, follows=tuple(others))
 
 
-def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
-    """Yields the status table, with a row for each layer and a column for each node, and its legend."""
+def _signs_by_layer(diagnosis: Diagnosis) -> dict[str, list[Piece]]:
+    """Returns the sign of each node in each layer that is in use. The unreachable nodes come last."""
     report, members = diagnosis.report, diagnosis.snapshots.members
     node_reports = {member.name: _report_for_node(report, member) for member in members}
     rows = {}
@@ -137,7 +166,44 @@ def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
         ]
         if any(used) or set(signs) != {UNKNOWN_SIGN}:
             rows[name] = signs + unreachable_signs
-    yield from grid(names, rows, columns)
+    return rows
+
+
+def _layer_summary(names: Sequence[str], rows: Mapping[str, Sequence[Piece]]) -> Lines:
+    """Yields a line for each node with layers that are not fine. Nodes with the same signs share a line,
+    and one line stands for all nodes if they are alike."""
+    fine = BOARD_SIGNS[None]
+    has_findings = any({*signs} - {fine, UNKNOWN_SIGN} for signs in rows.values())
+    nodes: dict[tuple[Piece, ...], list[str]] = {}
+    for name, *signs in zip(names, *rows.values(), strict=True):
+        nodes.setdefault(tuple(signs), []).append(name)
+    # A layer that was checked on no node is named once, below the nodes.
+    unchecked = {
+        layer: UNKNOWN_SIGN
+        for layer, signs in rows.items()
+        if len(nodes) > 1 and {*signs} - {UNREACHABLE} == {UNKNOWN_SIGN}
+    }
+    lines = {}
+    for column, subset in nodes.items():
+        shown = {
+            layer: sign
+            for layer, sign in zip(rows, column, strict=True)
+            if layer not in unchecked and (sign != fine or not has_findings)
+        }
+        if shown:
+            unreachable = [("plain", "  "), UNREACHABLE, ("plain", " unreachable")]
+            label = printable(_format_nodes(subset, names)) if len(nodes) > 1 else ""
+            lines[label] = status_line(shown) + unreachable * (UNREACHABLE in column)
+    widest = max(map(width, lines), default=0)
+    for label, line in lines.items():
+        yield [("path", f"  {label}{' ' * (widest - width(label))}" if label else ""), *line]
+    if unchecked:
+        yield status_line(unchecked)
+
+
+def _layer_table(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int) -> Lines:
+    """Yields the status table, with a row for each layer and a column for each node, and its legend."""
+    yield from grid(names, rows, columns or COLUMNS)
     legend = [
         f"{sign[1]} {word}"
         for sign, word in LEGEND.items()
@@ -157,6 +223,7 @@ def _report_for_node(report: Report, member: Member) -> Report:
         # node.
         checked=report.checked - {skip.code for skip in skipped if skip.at is None},
         unseen=tuple(entry for entry in report.unseen if entry.node.startswith(prefix)),
+        health=report.health and report.health.of_node(prefix),
     )
 
 
@@ -176,6 +243,8 @@ def _sign(report: Report, name: str, layer_name: str) -> Piece:
         for reported in findings
     ):
         return AFFECTED
+    if why_broken(report, layer_name):
+        return broken_sign(report)
     return UNKNOWN_SIGN if why_unverified(report, layer_name) else BOARD_SIGNS[None]
 
 
@@ -248,18 +317,6 @@ def _unreachable_lines(diagnosis: Diagnosis) -> Lines:
         yield [HANG, ("error", printable(f"{', '.join(names)}: not checked: {why}"))]
         if hint:
             yield [("gutter", "  = "), ("plain", "fix: "), HANG, ("plain", printable(hint))]
-
-
-def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
-    """Yields a line that repeats the first cause, which may have scrolled off the screen."""
-    for shown in fold(cause.finding for cause in causes)[:1]:
-        first = shown.reported
-        if first.affects or is_current_problem((first,)):
-            affects = f"; it affects {_format_nodes(first.affects, names)}" if first.affects else ""
-            text = (
-                f"start with {first.code} {first.name} on {_format_nodes(first.on, names)}{affects}"
-            )
-            yield [HANG, (first.severity.word, printable(text))]
 
 
 # A table of status signs with a column for each node. It fits the terminal even with long names.
@@ -355,7 +412,14 @@ def describe_collection_time(diagnosis: Diagnosis) -> str:
     return f"collected {format_date(max(origin.taken for origin in origins), origins[0].zone)}"
 
 
-def bundle_lines(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
+def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
+    """Yields the incident in the logs of the bundles, and where the facts come from."""
+    if diagnosis.history:
+        from hadoctor.report.history.terminal import lines
+
+        yield from lines(
+            diagnosis.history, diagnosis, verbose=detail.verbose, brief=not detail.verbose
+        )
     zone = used_origins(diagnosis)[0].zone
     bundles: dict[str, list[BundleOrigin]] = {}
     for origin in diagnosis.snapshots.origins:
@@ -363,17 +427,13 @@ def bundle_lines(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
             "from" if origin.used else "not used:",
             "cleaned " * origin.cleaned + origin.tool,
         )
-        bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
+        if not (origin.used and detail.short):
+            bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, origins in bundles.items():
         names, when = listed(item.node for item in origins), format_date(origins[0].taken, zone)
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
     if any(item.tool == "supportconfig" for item in used_origins(diagnosis)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
-    yield []
-    if diagnosis.history:
-        from hadoctor.report.history.terminal import lines
-
-        yield from lines(diagnosis.history, diagnosis.snapshots, verbose=verbose)
 
 
 def caveats(diagnosis: Diagnosis) -> Iterator[str]:

@@ -11,9 +11,19 @@ from hadoctor.defect import KeptFromRunning
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.report import board
-from hadoctor.report.board import Lines, fold_causes, full_cause_lines, remaining_lines, short_lines
+from hadoctor.report.board import (
+    Detail,
+    FoldedCause,
+    Lines,
+    fit_screen,
+    fold_causes,
+    full_cause_lines,
+    remaining_lines,
+    repeat_cause,
+    select_causes,
+)
 from hadoctor.report.cluster_board import describe_state, unused_layers, with_nodes
-from hadoctor.report.entry import full_entry_lines
+from hadoctor.report.entry import full_entry_lines, short_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
@@ -40,7 +50,7 @@ def render_diagnosis(
     report, snapshots, columns = (
         diagnosis.report,
         diagnosis.snapshots,
-        columns_of(stream) or board.COLUMNS,
+        columns_of(stream) or page_width(),
     )
     if snapshots.pasted:
         lines = pasted_document(
@@ -57,9 +67,7 @@ def render_diagnosis(
             plan,
             alone=True,
         )
-        lines = board.document(
-            report, node_info._replace(recent=diagnosis.recent), verbose, columns
-        )
+        lines = board.document(report, node_info, verbose, columns)
     else:
         from hadoctor.report.cluster_board import document
 
@@ -96,21 +104,58 @@ def pasted_document(
     diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
 ) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
-    yield [HANG, ("path", printable(describe_recognised(pasted)))]
-    yield []
-    causes = fold_causes([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
-    # The first cause, errors and causes with consequences are shown in full; the others in short form.
+    causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
+
+    def render(detail: Detail) -> Lines:
+        yield [HANG, ("path", printable(describe_recognised(pasted)))]
+        yield []
+        yield from _pasted_causes(causes, detail, columns)
+        yield from _pasted_conclusion(diagnosis, causes, detail, columns, selected=selected)
+        if pasted.wanted:
+            where = printable(pasted.wanted[0].node) or "the same node"
+            yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
+            yield from ([("plain", f"  {request.command}")] for request in pasted.wanted)
+
+    ending = repeat_cause(causes, columns)
+    if diagnosis.history and not causes:
+        from hadoctor.report.history.terminal import repeat_incident
+
+        ending = repeat_incident(diagnosis.history)
+    return fit_screen(report, render, ending, columns, verbose=verbose)
+
+
+def _pasted_causes(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
+    causes, unlisted = select_causes(causes, detail)
+    # Even if there is room, further warnings without consequences get no evidence.
     full = [
         cause
         for number, cause in enumerate(causes)
-        if verbose or not number or cause.shown.reported.severity is Severity.ERROR or cause.follows
+        if detail.verbose
+        or detail.short
+        or not number
+        or cause.shown.reported.severity is Severity.ERROR
+        or cause.follows
+        or cause.similar
     ]
-    yield from full_cause_lines(full, columns, verbose=verbose)
+    yield from full_cause_lines(full, columns, detail)
     if others := [cause for cause in causes if cause not in full]:
         if len(full) == 1:
             yield [("plain", "also found:")]
         yield from (line for cause in others for line in short_lines(cause.shown))
         yield []
+    yield from unlisted
+
+
+def _pasted_conclusion(
+    diagnosis: Diagnosis,
+    causes: Sequence[FoldedCause],
+    detail: Detail,
+    columns: int,
+    *,
+    selected: bool,
+) -> Lines:
+    """Yields the lines below the causes: the incident in the logs, and the verdict."""
+    report, verbose = diagnosis.report, detail.verbose
     infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
     # An info finding about a stopped resource is shown even without -v, as it says why the resource does
     # not run.
@@ -121,11 +166,14 @@ def pasted_document(
     if diagnosis.history:
         from hadoctor.report.history.terminal import lines
 
-        yield from lines(diagnosis.history, diagnosis.snapshots, verbose=verbose)
+        # Without a finding, the incident is the whole answer.
+        brief = detail.short and bool(causes)
+        yield from lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
     yield from remaining_lines(report, verbose, columns)
     shown = [reported.severity for cause in causes for reported in cause.findings]
     if shown:
-        yield [("dim", f"more: hadoctor rule {report.findings[0].code}")]
+        details = "" if verbose else ", -v (details)"
+        yield [("dim", f"more: hadoctor rule {report.findings[0].code}{details}")]
         counts = (
             plural(shown.count(level), level.word) for level in sorted(set(shown), reverse=True)
         )
@@ -138,10 +186,6 @@ def pasted_document(
         yield [("good", "no problems found, if that is on purpose")]
     else:
         yield [("good", "the selected rules found no problems" if selected else LOOKS_NORMAL)]
-    if pasted.wanted:
-        where = printable(pasted.wanted[0].node) or "the same node"
-        yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
-        yield from ([("plain", f"  {request.command}")] for request in pasted.wanted)
 
 
 # The result of `diagnose --compare`, for the terminal and as JSON.

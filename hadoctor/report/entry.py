@@ -1,5 +1,5 @@
-"""Formats findings for the terminal: in full (location, code frame, reason and fix), or as a compact
-list."""
+"""Formats findings for the terminal: in full (location, code frame, reason and fix), in a line or two, or
+as a compact list."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.defect import KeptFromRunning
 from hadoctor.edit import apply
 from hadoctor.finding import Applicability, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
@@ -21,8 +22,10 @@ from hadoctor.report.text import (
     plural,
     printable,
     shortened,
+    width,
 )
 from hadoctor.source import Evidence
+from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding, Fix, Reported
@@ -42,6 +45,10 @@ MAX_EDIT_BYTES = 65536
 """The maximum number of bytes that edits may span if their result is to be shown as one line."""
 FIX_OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
 """The option that applies each kind of fix. Guided fixes have none."""
+PATH_KINDS = (ThingKind.NODE, ThingKind.LINK, ThingKind.PORT, ThingKind.ADDRESS)
+"""The things by which the network paths between nodes differ."""
+LIVE_CIB = "cibadmin --query"
+"""The end of the name of a running cluster's CIB."""
 
 
 def full_entry_lines(
@@ -71,8 +78,12 @@ def full_entry_lines(
             ("also in", format_locations(entry.repeats)),
         ):
             if text:
-                piece = ("plain", printable(text))
-                yield [("gutter", f"{margin} = "), ("plain", f"{word}: "), HANG, piece]
+                yield labelled(word, text, margin)
+
+
+def labelled(label: str, text: str, margin: str = " ") -> list[Piece]:
+    """Returns a line below a finding, such as `= fix: start corosync`."""
+    return [("gutter", f"{margin} = "), ("plain", f"{label}: "), HANG, ("plain", printable(text))]
 
 
 def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:
@@ -218,6 +229,118 @@ def _shows_title(line: str, title: str) -> bool:
     is short and its last word, the new value in `change to 5000`, is in the line."""
     words = title.split()
     return bool(line) and len(words) <= MAX_TITLE_WORDS and words[-1] in line.replace('"', "")
+
+
+# The short forms of a finding, for a diagnosis that has to fit on one screen.
+
+
+def group_by_defect(findings: Sequence[Reported]) -> list[list[int]]:
+    """Returns the indexes of the findings in groups. The findings of a group are the same but for the node,
+    peer, link or direction."""
+    groups: dict[object, list[int]] = {}
+    repeats: Counter[object] = Counter()
+    for number, reported in enumerate(findings):
+        about = reported.finding.about
+        subject = frozenset(thing for thing in about if thing.kind not in PATH_KINDS)
+        defect = reported.code, reported.severity, subject
+        # Two findings on one node that name no path are different defects, such as two lines of a file.
+        if not any(thing.kind in PATH_KINDS for thing in about):
+            repeats[defect, reported.on] += 1
+        groups.setdefault((defect, repeats[defect, reported.on]), []).append(number)
+    return list(groups.values())
+
+
+def with_best_evidence(reported: Reported, limit: int | None) -> Reported:
+    """Returns the finding with at most `limit` pieces of evidence; None means all.
+
+    Rules give their best evidence first, but a second piece from the same command or file adds less than
+    one from another. Lines of a live CIB are left out: nobody has typed that XML, and no editor opens it."""
+    if limit is None:
+        return reported
+    finding = reported.finding
+    at = finding.at
+    if _is_in_live_cib(at):
+        at = Evidence(at.source.name, b"").span(0, 0)
+    notes = [note for note in finding.notes if not _is_in_live_cib(note.at)]
+    # Notes on the finding's own place share its line.
+    is_own = [_place(note.at) == _place(at) for note in notes]
+    uses = Counter([at.source.name] if at.source.data else [])
+    room = limit - bool(uses or any(is_own))
+    ranks = []
+    for number, note in enumerate(notes):
+        if not (is_own[number] and is_own.index(True) == number):
+            ranks.append((uses[note.at.source.name], number))
+            uses[note.at.source.name] += 1
+    omitted = {number for _, number in sorted(ranks)[room:]}
+    kept = tuple(note for number, note in enumerate(notes) if number not in omitted)
+    return reported._replace(finding=finding._replace(at=at, notes=kept))
+
+
+def _place(at: Span) -> tuple[str, object]:
+    return at.source.name, at.line if has_lines(at) else at.source.data
+
+
+def _is_in_live_cib(at: Span) -> bool:
+    return has_lines(at) and at.source.name.endswith(LIVE_CIB)
+
+
+def short_lines(shown: ShownFinding) -> Iterator[list[Piece]]:
+    """Yields the message and the fix of a finding, without its evidence."""
+    finding = shown.reported.finding
+    yield [
+        HANG,
+        *severity_and_code(shown.reported),
+        ("plain", printable(finding.message)),
+        ("dim", _file_and_line(finding.at)),
+    ]
+    yield from scheduler_reason(shown.reported, " ")
+    if finding.fix:
+        yield labelled("fix", finding.fix.title)
+
+
+def severity_and_code(reported: Reported) -> list[Piece]:
+    word = reported.severity.word
+    return [(word, word), ("plain", " "), ("code", reported.code), ("plain", " ")]
+
+
+def single_line(start: list[Piece], message: str, end: str, columns: int) -> list[Piece]:
+    """Returns a line whose message is cut so that it fits in `columns`. With 0, it is wrapped instead."""
+    message = printable(message)
+    if columns:
+        message = shortened(message, columns - sum(width(text) for _, text in start) - width(end))
+    return [*start, HANG, ("plain", message), ("dim", end)]
+
+
+def scheduler_reason(reported: Reported, margin: str) -> Iterator[list[Piece]]:
+    """Yields the scheduler's reason for a stopped resource, which even the short forms show."""
+    finding = reported.finding
+    if isinstance(finding.data, KeptFromRunning) and finding.data.explained:
+        yield labelled("why", finding.why, margin)
+
+
+def _file_and_line(at: Span) -> str:
+    """Returns the location of a finding. A command's output or a single line needs none."""
+    in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
+    return f" ({printable(at.source.name)}:{at.line})" if in_file else ""
+
+
+def repeated_lines(reported: Reported, columns: int) -> Iterator[list[Piece]]:
+    """Yields the cause once more, with its best evidence and its fix, for the end of a long report."""
+    best = with_best_evidence(reported, 2)
+    finding = best.finding
+    yield [
+        (reported.severity.word, "in short: "),
+        HANG,
+        ("code", reported.code),
+        ("plain", f" {printable(finding.message)}"),
+    ]
+    if has_lines(finding.at):
+        yield [("gutter", "  ┆ "), HANG, ("path", printable(finding.at.source.name))]
+        yield from frame([FrameMark(finding.at, "", True)], columns)
+    yield from (labelled("seen", text) for text in cited_outputs(best) if text)
+    yield from scheduler_reason(best, " ")
+    if finding.fix:
+        yield labelled("fix", finding.fix.title)
 
 
 # The compact list: one aligned line for each finding, grouped by file.

@@ -13,7 +13,7 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers
+from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers, short_lines
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files
 from hadoctor.report.summary import fixable_files, skipped_lines, summary
 from hadoctor.report.terminal import columns_of, write_terminal
@@ -94,9 +94,9 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     ]
     yield from _rejection_lines(report, (*current_entries, *shown))
     if causes:
-        from hadoctor.report.board import full_cause_lines
+        from hadoctor.report.board import Detail, full_cause_lines
 
-        yield from full_cause_lines(causes, options.columns, verbose=options.verbose)
+        yield from full_cause_lines(causes, options.columns, Detail(verbose=options.verbose))
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
     # `tuple` leaves the findings as they are.
@@ -403,8 +403,6 @@ def upgrade_verdict(upgrade: Upgrade) -> str:
 def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[list[Piece]]:
     """Yields the upgrade report. `brief` means that the findings were already shown, and `selected` that
     only some rules were run."""
-    from hadoctor.report.board import short_lines
-
     yield []
     for before, heading in _UPGRADE_HEADINGS.items():
         findings = [change.reported for change in upgrade.changes if change.before is before]

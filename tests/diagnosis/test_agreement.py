@@ -73,7 +73,7 @@ def test_check_and_diagnose_on_a_saved_cluster(said, tmp_path, name):
     (_, *checked), (_, *diagnosed) = said("check", *files), said("diagnose", *files)
     assert tree(checked[1]) == tree(diagnosed[1])
     agree(*checked)
-    agree(*diagnosed)
+    agree(*said("diagnose", "-v", *files)[1:])
 
 
 @pytest.mark.parametrize("pattern", ["bundles/*.json", "released/facts/*.json"])
@@ -84,7 +84,7 @@ def test_check_and_diagnose_on_complete_facts(said, pattern):
 
 @pytest.mark.parametrize("pattern", BUNDLES)
 def test_the_formats_of_a_bundle(said, pattern):
-    _, text, report, page = said("diagnose", *(FIXTURES / "bundles").glob(pattern))
+    _, text, report, page = said("diagnose", "-v", *(FIXTURES / "bundles").glob(pattern))
     agree(text, report, page)
     assert bool(report["timeline"]) == ("what happened" in text)
     events = [one for incident in report["incidents"] for one in incident["events"]]

@@ -17,23 +17,41 @@ def text(lines):
     return stream.getvalue()
 
 
-def board(name, off=()):
-    return text(document(diagnosed(recorded(name), off), 80))
+def board(name, off=(), *, verbose=False):
+    return text(document(diagnosed(recorded(name), off), 80, verbose=verbose))
 
 
 def test_only_causes_get_a_cross():
     shown = board("firewall-and-stopped")
-    assert "  firewall   ✓   ✗   ✓\n  corosync   ~   ~   ✗\n" in shown
+    assert "  n2  ✗ firewall  ~ affected: network corosync" in shown
+    assert "\n  n3  ✗ corosync  " in shown
+    assert "✓" not in shown
     assert "FW001 on n2: the firewall blocks udp/5405" in shown
     assert shown.count("missing from the cluster") == 1
-    assert shown.endswith("on n3; it affects n1 and n2\n")
+    whole = board("firewall-and-stopped", verbose=True)
+    assert "  firewall   ✓   ✗   ✓\n  corosync   ~   ~   ✗\n" in whole
+    assert whole.rpartition("\n\n")[2].startswith("in short: RUN017 on n3: corosync is not running")
+
+
+def test_a_healthy_board_is_one_line():
+    _, *layers = board("healthy").partition("\n\n")[0].splitlines()
+    assert layers == ["  ✓ host names network firewall corosync quorum  – not checked: time"]
+
+
+def test_a_finding_is_shown_once_for_all_peers_and_directions():
+    shown = board("firewall-one-peer")
+    assert (shown.count("error FW001"), shown.count("error RUN029")) == (1, 1)
+    assert "= likewise: on n2: the firewall blocks udp/5406 from 10.10.1.1" in shown
+    whole = board("firewall-one-peer", verbose=True)
+    assert (whole.count("error FW001"), whole.count("error RUN029")) == (2, 2)
 
 
 def test_not_healthy_with_an_unreachable_node():
     assert "healthy: 3 of 3" in board("healthy")
     shown = board("healthy", ["n3"])
     assert "healthy" not in shown
-    assert "  corosync   ✓   ✓   ?\n" in shown
+    assert "  n3  ? unreachable\n" in shown
+    assert "  corosync   ✓   ✓   ?\n" in board("healthy", ["n3"], verbose=True)
     assert "n3: not checked: no answer" in shown
 
 

@@ -36,8 +36,10 @@ TITLE = "(?:probable cause|found|in the configuration|in the logs)"
 class Said:
     """The output of diagnose on a node."""
 
-    def __init__(self, node: Node) -> None:
-        done = node.hadoctor("diagnose", "--color", "never", "--output", "json=/tmp/report")
+    def __init__(self, node: Node, *options: str) -> None:
+        done = node.hadoctor(
+            "diagnose", *options, "--color", "never", "--output", "json=/tmp/report"
+        )
         self.text = done.out
         report = json.loads(node.read("/tmp/report"))
         self.broken = report["broken"]

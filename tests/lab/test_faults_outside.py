@@ -139,7 +139,7 @@ class TestFull:
         one = cluster["n1"]
         one.sh("cp /dev/zero /var/fill", timeout=30)
         try:
-            said = one.hadoctor("diagnose", "--color", "never").out
+            said = one.hadoctor("diagnose", "-v", "--color", "never").out
         finally:
             one.run("rm", "/var/fill")
         assert "error SYS010 / is full" in said

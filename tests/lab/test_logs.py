@@ -26,7 +26,7 @@ def test_restarts_a_kill_and_a_flood(lab):
         one.start("corosync")
         assert until(lambda: found(one), bool) == {"RUN250": "info"}
         one.write("/tmp/facts.json", one.hadoctor("show", "facts").out)
-        told = one.hadoctor("diagnose", "/tmp/facts.json").out
+        told = one.hadoctor("diagnose", "-v", "/tmp/facts.json").out
         assert "corosync on n1 was killed (signal KILL)" in told
 
         one.sh(FLOOD, check=True)

@@ -173,7 +173,8 @@ def test_a_port_that_a_reload_has_not_changed(cluster: Cluster) -> None:
         conf(node, "s/^totem {/&\\n interface {\\n  linknumber: 0\\n  mcastport: 5600\\n }/")
     one = cluster.nodes[0]
     one.sh("corosync-cfgtool -R", check=True)
-    assert "mcastport is '5405', but '5600'" in " ".join(one.hadoctor("diagnose").out.split())
+    said = " ".join(one.hadoctor("diagnose", "-v").out.split())
+    assert "mcastport is '5405', but '5600'" in said
     assert "systemctl stop corosync" in follow(cluster, one)
     one_cluster(cluster)
     assert ":5600 " in one.sh("ss -H -l -u -n").out

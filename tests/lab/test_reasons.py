@@ -25,7 +25,7 @@ def first(node, *words, options=()):
     """Waits until the first finding has these words."""
 
     def ask():
-        return node.hadoctor("diagnose", *options, timeout=120).out.split("\n\n")[1]
+        return node.hadoctor("diagnose", "-v", *options, timeout=120).out.split("\n\n")[1]
 
     found = until(ask, lambda text: all(one in text for one in words), limit=60)
     assert all(one in found for one in words), found
@@ -83,7 +83,7 @@ def test_a_daemon_that_still_runs_with_the_port_of_an_earlier_file(lab):
 def test_firewalld_with_its_own_service_is_healthy_unless_it_does_not_answer(lab):
     with lab.cluster(full=True, chrony=True, firewall="firewalld") as cluster:
         one = cluster["n1"]
-        ran = until(lambda: one.hadoctor("diagnose"), lambda ran: ran.code == 0, limit=60)
+        ran = until(lambda: one.hadoctor("diagnose", "-v"), lambda ran: ran.code == 0, limit=60)
         assert (ran.code, "✓ firewall" in ran.out) == (0, True), ran.out
         one.write("/usr/bin/firewall-cmd", "#!/bin/sh\nexec sleep 60\n", 0o755)
         ran = one.hadoctor("diagnose")
@@ -99,4 +99,4 @@ def test_three_differences_are_one_finding_with_the_decisive_one_first(lab):
         three.run("sed", "-i", edits, CONF, check=True)
         three.restart("corosync")
         first(one, "CLU001", "crypto_cipher", "also differ in token and join", options=["--all"])
-        assert one.hadoctor("diagnose", "--all", timeout=120).out.count("error CLU001") == 1
+        assert one.hadoctor("diagnose", "--all", "-v", timeout=120).out.count("error CLU001") == 1

@@ -73,9 +73,9 @@ def diagnosed(report: Report) -> Report:
     return report._replace(findings=found.findings, causes=found.causes)
 
 
-def lines(report: Report, shown: BoardInfo = N1) -> list[str]:
+def lines(report: Report, shown: BoardInfo = N1, *, verbose: bool = False) -> list[str]:
     stream = io.StringIO()
-    write_terminal(document(diagnosed(report), shown, verbose=False), stream, color=False)
+    write_terminal(document(diagnosed(report), shown, verbose), stream, color=False)
     return stream.getvalue().splitlines()
 
 
@@ -152,7 +152,9 @@ def test_selected_rules_say_nothing_about_the_rest() -> None:
 def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
     def line(skipped: tuple[Skipped, ...], checked: frozenset[str], layer: str = "firewall") -> str:
         report = Report("0", DEFAULTS, (), (), skipped, (), 1, 0, (), checked)
-        return next(text for text in lines(report) if layer in text).strip()
+        row = next(text for text in lines(report, verbose=True) if layer in text).strip()
+        assert (layer in lines(report)[1].partition("not checked:")[2]) == row.startswith("–")
+        return row
 
     late = Skipped("TIM007", "clock-unsynchronised", "chrony was started 5 s ago", "n1")
     assert line((late,), frozenset(("TIM007",)), "time") == f"– time       not certain: {late.why}"
@@ -163,11 +165,11 @@ def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
 
 
 @pytest.mark.parametrize("name", FOUND)
-def test_the_board_is_a_line_for_each_layer_at_any_width(name: str) -> None:
+def test_the_verbose_board_is_a_line_for_each_layer_at_any_width(name: str) -> None:
     report = recorded(name)
     report = diagnosed(report)
     for columns in (60, 80, COLUMNS):
-        made = document(report, N1, verbose=False, columns=columns)
+        made = document(report, N1, verbose=True, columns=columns)
         shown = ["".join(text for _, text in line) for line in wrapped(made, columns)]
         assert [line[4:].split()[0] for line in shown[1:11]] == [*LAYERS]
         assert all(width(line) <= columns for line in shown[1:11])
@@ -176,10 +178,12 @@ def test_the_board_is_a_line_for_each_layer_at_any_width(name: str) -> None:
 def test_what_is_wrong_now_comes_first() -> None:
     report = recorded("trouble")
     report = diagnosed(report)
-    text = "\n".join(lines(report))
+    text = "\n".join(lines(report, verbose=True))
     titles = ["probable cause:", "also found:", "in the configuration:", "4 errors, 8 warnings"]
     assert sorted(titles, key=text.index) == titles
     assert text.index("RES022 'off'") < text.index("OPS001")
+    text = "\n".join(lines(report))
+    assert text.index("probable cause:") < text.index("also found:") < text.index("4 errors")
     assert not any(line.startswith("info ") or ": info " in line for line in text.splitlines())
 
 
@@ -210,8 +214,12 @@ def test_formats_without_words_for_it_say_it_on_standard_error(
 def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
     inputs = subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULTS)
-    said = lines(run(inputs, select_rules(("COR024",)), DEFAULTS), N1._replace(alone=True))
-    assert any(line.startswith("  ✓ corosync   info COR024 ") for line in said)
+    report = run(inputs, select_rules(("COR024",)), DEFAULTS)
+    said = lines(report, N1._replace(alone=True))
+    assert said[said.index("for information:") + 1].startswith("info COR024 ")
+    assert any(
+        line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)
+    )
     assert said[-2].endswith("--all (the nodes were not compared)")
 
 

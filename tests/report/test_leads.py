@@ -20,9 +20,9 @@ MTU = Hint(HintKind.DIFFERENCE, "eth0 has MTU 1400, the others 1500", "n2")
 
 
 def with_leads(code, *leads):
-    made = diagnosed(recorded("firewall-and-stopped"))
+    made = diagnosed(recorded("one-way"))
     cause = made.report.causes[0]
-    cause = cause._replace(finding=found(code)._replace(on=("n2",)), leads=leads)
+    cause = cause._replace(finding=found(code)._replace(on=("n2",)), follows=(), leads=leads)
     return made._replace(report=made.report._replace(causes=(cause,), findings=cause.findings))
 
 
@@ -39,9 +39,10 @@ def written(render, made):
 
 
 def test_a_symptom_has_its_leads_under_titles():
-    shown = terminal(with_leads("RUN029", EDIT, MTU, REBOOT))
+    shown = terminal(with_leads("RUN029", EDIT, REBOOT))
     assert "  what changed:\n      on n2: /etc/hosts was edited 40 s before\n        -10.0" in shown
     assert "(+4 lines with -v)\n      on n2: the host was rebooted 3 min before\n" in shown
+    shown = terminal(with_leads("RUN029", MTU, REBOOT))
     assert "  what differs:\n      on n2: eth0 has MTU 1400, the others 1500\n" in shown
 
 

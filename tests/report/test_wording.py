@@ -18,11 +18,11 @@ from tests.report.html.pages import html
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 
 
-def board(*findings):
+def board(*findings, verbose=False):
     """The layers, and the list."""
     report = with_causes(*findings)._replace(checked=frozenset(one.code for one in findings))
     stream = io.StringIO()
-    write_terminal(document(report, BoardInfo("n1"), verbose=False), stream)
+    write_terminal(document(report, BoardInfo("n1"), verbose), stream)
     return stream.getvalue().split("\n\n", 1)
 
 
@@ -37,7 +37,8 @@ def test_a_wrong_clock_is_not_in_the_configuration():
 
 @pytest.mark.parametrize("codes", ["SEC013 SEC001", "PCM010 FEN001 FEN027", "COR024"])
 def test_the_board_names_only_what_the_list_shows(codes):
-    layers, listed = board(*map(found, codes.split()))
+    layers, _ = board(*map(found, codes.split()), verbose=True)
+    _, listed = board(*map(found, codes.split()))
     named = set(re.findall(r"[A-Z]{3}\d{3}", layers))
     assert named == set(re.findall(r"(?:error|warning|info) ([A-Z]{3}\d{3})", listed)) != set()
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.command import sh
-from hadoctor.diagnosis.changes import bundle_paths, main_incident
+from hadoctor.diagnosis.account import bundle_paths, main_incident
 from hadoctor.report.history import words
 from hadoctor.report.history.words import Series, find_series
 from hadoctor.report.text import HANG, Piece, plural, printable, width
@@ -15,6 +15,7 @@ from hadoctor.report.text import HANG, Piece, plural, printable, width
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.history.incident import History, Incident, Line
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.report.board import Lines
     from hadoctor.report.history.words import HistoryReport
 
@@ -139,28 +140,40 @@ def _labelled_lines(label: str, texts: Iterable[str]) -> Lines:
 TITLE = "what happened, according to the logs"
 
 
-def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
-    """Yields the part of a diagnosis that shows the main incident, or with `verbose` all incidents."""
-    more = _history_command(history, snapshots)
-    yield [("plain", f"{TITLE}:")]
-    yield from ([HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews)
-    for incident in history.incidents if verbose else [main_incident(history)]:
-        yield from (
-            short_incident(incident, history)
-            if more and not verbose
-            else full_incident(incident, history, verbose=verbose)
-        )
-        yield []
+def lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brief: bool) -> Lines:
+    """Yields the part of a diagnosis that shows the main incident: with `brief` only its cause, and with
+    `verbose` all incidents."""
+    more = _history_command(history, diagnosis.snapshots)
+    main = diagnosis.report.account.incident or main_incident(history)
+    causes = diagnosis.report.causes
+    skews = [[HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews]
+    if brief:
+        if not any(main.cause in cause.finding.finding.message for cause in causes[:1]):
+            yield [HANG, ("plain", f"{TITLE}: {printable(words.headline(main, history))}")]
+        yield from skews
+    else:
+        yield [("plain", f"{TITLE}:")]
+        yield from skews
+        for incident in history.incidents if verbose else [main]:
+            # A finding has its own evidence and next step.
+            show = short_incident if causes and not verbose else full_incident
+            yield from (*show(incident, history, verbose=verbose), [])
     if not more and not verbose and history.incidents[1:]:
         more = f"-v shows all {words.incident_count(history)}"
     if more:
         yield [HANG, ("dim", printable(more))]
-        yield []
+
+
+def repeat_incident(history: History) -> Lines:
+    """Yields the cause of the main incident and the first thing to do, for the end of a long report."""
+    incident = main_incident(history)
+    yield [("warning", "in short: "), HANG, ("plain", printable(words.headline(incident, history)))]
+    yield from _labelled_lines("next", list(words.next_steps(incident))[:1])
 
 
 def _history_command(history: History, snapshots: Snapshots) -> str:
     """Returns a line with the `hadoctor history` command that shows more of these bundles. It is empty for
-    pasted text, which has no path to give to the command; `lines` then shows the incident in full."""
+    pasted text, which has no path to give to the command."""
     paths = bundle_paths(snapshots)
     what = (
         f"all {words.incident_count(history)}"

@@ -53,9 +53,9 @@ def unpacked(name, folder):
 
 @pytest.fixture
 def diagnose(capsys):
-    def run(*paths, format_="json"):
+    def run(*paths, format_="json", verbose=False):
         with pytest.raises(SystemExit) as ended:
-            run_diagnose(Options(format=format_), bundles=list(map(str, paths)))
+            run_diagnose(Options(format=format_, verbose=verbose), bundles=list(map(str, paths)))
         out, err = capsys.readouterr()
         return ended.value.code, json.loads(out) if out and format_ == "json" else out + err
 
@@ -82,12 +82,14 @@ def test_same_as_on_the_live_node(diagnose):
 
 def test_board_and_incident(diagnose):
     _, text = diagnose(bundle("fenced-crmsh4"), format_="human")
+    assert re.search(r"probable cause:\n.*node2 was fenced.*firewall", text)
+    _, whole = diagnose(bundle("fenced-crmsh4"), format_="human", verbose=True)
     assert re.search(
-        r"(?s)17:26:\d\d: node2 was fenced.*firewall.*17:26:36  node1  fenced node2", text
+        r"(?s)17:26:\d\d: node2 was fenced.*firewall.*17:26:36  node1  fenced node2", whole
     )
     assert f"evidence and next steps: hadoctor history {bundle('fenced-crmsh4')}" in text
     assert "not checked: the firewall, which may be the cause" in text
-    assert "start with RUN029 node-missing on node2" in text
+    assert re.search(r"(?m)^in short: RUN029 .*node2", whole)
     assert "node2: not checked" in diagnose(bundle("partial-crmsh4"), format_="human")[1]
 
 

@@ -33,10 +33,12 @@ Online: [ elm oak ]
 def diagnose(tmp_path, capsys):
     """Returns a function that gives the exit code for a text, and the report with one finding per line."""
 
-    def run(text):
+    def run(text, *, verbose=False):
         (tmp_path / "paste.txt").write_text(text)
         with pytest.raises(SystemExit) as ended:
-            run_diagnose(Options(paths=(), no_config=True), None, [f"{tmp_path}/paste.txt"])
+            run_diagnose(
+                Options(paths=(), no_config=True, verbose=verbose), None, [f"{tmp_path}/paste.txt"]
+            )
         report = " ".join(capsys.readouterr().out.split())
         return ended.value.code, re.sub(r" (?=(?:error|warning) [A-Z]+\d{3} )", "\n", report)
 
@@ -113,7 +115,7 @@ def assert_reconciled(cib, diagnose):
     xml = status("--output-as=xml")
     expected = list(failures_in(xml))
     for text in (status(), status("--show-detail"), xml):
-        code, report = diagnose(text)
+        code, report = diagnose(text, verbose=True)
         missing = [
             patterns
             for patterns in expected

@@ -1,0 +1,149 @@
+"""In a terminal of 80 columns and 24 lines, the last screen of a diagnosis has the answer."""
+
+import io
+import json
+from functools import cache, partial
+from statistics import median
+
+import pytest
+
+from hadoctor.cli.observe import Collector
+from hadoctor.cli.options import Options
+from hadoctor.collect.inputs.snapshot import load
+from hadoctor.diagnosis.graph import is_current_problem
+from hadoctor.engine.registry import select_rules
+from hadoctor.report.diagnosis import render_diagnosis
+from hadoctor.source import Evidence
+
+from .recorded import FOLDER, alone, diagnosed, recorded
+
+FIXTURES = FOLDER.parent
+COLUMNS = 80
+LINES = 23
+"""The last of the 24 lines has the next prompt."""
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+@pytest.fixture(autouse=True)
+def terminal_size(monkeypatch):
+    monkeypatch.setenv("COLUMNS", str(COLUMNS))
+
+
+def of_files(*paths):
+    return Collector(Options(no_config=True), None, list(map(str, paths)), account=True).poll()
+
+
+def of_cluster(name):
+    return diagnosed(recorded(name))
+
+
+def of_node(name, node):
+    return alone(load(json.dumps(recorded(name)[node]).encode()))
+
+
+def of_saved_node(path):
+    return alone(load(path.read_bytes()))
+
+
+CLUSTERS = sorted(path.stem for path in FOLDER.glob("*.json") if path.stem != "healthy")
+SOURCES = {
+    "cluster": {name: partial(of_cluster, name) for name in CLUSTERS}
+    | {"demo": partial(of_files, FIXTURES / "demo/facts")},
+    "node": {name: partial(of_node, name, "n1") for name in CLUSTERS}
+    | {path.stem: partial(of_saved_node, path) for path in FIXTURES.glob("demo/facts/*.json")},
+    "bundle": {
+        path.name: partial(of_files, path) for path in sorted(FIXTURES.glob("bundles/[df]*.tar.xz"))
+    },
+    "paste": {
+        path.parent.name: partial(of_files, *sorted({*path.parent.iterdir()} - {path}))
+        for path in sorted(FIXTURES.glob("pasted/*/expected"))
+        if not path.read_text().startswith("normal")
+    },
+}
+
+
+@cache
+def diagnosis(kind, name):
+    return SOURCES[kind][name]()
+
+
+def rows(made, *, verbose=False):
+    """The rows of the terminal, which breaks a line that is too long."""
+    render_diagnosis(made, stream := Terminal(), verbose=verbose)
+    return [
+        line[start : start + COLUMNS]
+        for line in stream.getvalue().splitlines()
+        for start in range(0, len(line) or 1, COLUMNS)
+    ]
+
+
+def squeezed(text):
+    return "".join(text.replace("\\", "").split())
+
+
+def answer(finding):
+    """Yields the cause, the beginning of its evidence, and the next step."""
+    yield finding.message
+    at = finding.at
+    if isinstance(at.source, Evidence):
+        yield at.text[:30]
+    elif at.source.data and not at.source.name.endswith("cibadmin --query"):
+        yield f"{at.line} │"
+    if finding.fix and not finding.fix.edits:
+        yield finding.fix.title
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("kind", "name"), [(k, name) for k in SOURCES for name in SOURCES[k]])
+def test_the_last_screen_has_cause_evidence_and_next_step(kind, name):
+    made = diagnosis(kind, name)
+    cause = made.report.causes[0]
+    for verbose in (False, True) if is_current_problem(cause.findings) else (False,):
+        screen = "\n".join(rows(made, verbose=verbose)[-LINES:])
+        for part in (cause.finding.code, *answer(cause.finding.finding)):
+            assert squeezed(part) in squeezed(screen), screen
+        assert verbose or "hadoctor rule" in screen, screen
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kinds", [["cluster"], ["node"], ["bundle", "paste"]], ids="-".join)
+def test_most_answers_need_no_scrolling(kinds):
+    lengths = (len(rows(diagnosis(kind, name))) for kind in kinds for name in SOURCES[kind])
+    assert median(lengths) <= LINES
+
+
+def test_a_running_failover_is_the_first_line_and_on_the_last_screen():
+    made, headline = diagnosis("cluster", "cut-off"), "n3 was lost; 'vip' is moving to n1"
+    account = made.report.account._replace(headline=headline)
+    made = made._replace(report=made.report._replace(account=account))
+    for verbose in (False, True):
+        shown = rows(made, verbose=verbose)
+        assert shown[0] == headline
+        assert headline in shown[-LINES:]
+
+
+def test_what_is_left_out_is_counted_and_shown_with_verbose():
+    made = diagnosis("node", "n1")
+    short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
+    assert "-v shows 1 more error: COR005" in short
+    assert "unknown key 'ring1_adr'" in whole
+    assert 0 < short.partition("in short:")[0].count("= seen:") <= 4 < whole.count("= seen:")
+
+
+def test_a_live_cib_is_quoted_only_with_verbose():
+    made = alone(load((FIXTURES / "demo/facts/n1.json").read_bytes()), select_rules(("CON002",)))
+    short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
+    assert "cli-ban-web-on-n1" in short
+    for text in ("cibadmin --query:", "<rsc_location"):
+        assert (text in short, text in whole) == (False, True)
+
+
+def test_a_broken_invariant_has_no_tick_even_if_its_rule_is_ignored():
+    node = load(json.dumps(recorded("cut-off")["n3"]).encode())
+    _, layers, *_, verdict = rows(alone(node, select_rules(ignore=("RUN", "NET"))))
+    assert layers.startswith("  ! corosync quorum  ✓ ")
+    assert verdict.startswith("no findings, but the cluster is not healthy: ")
