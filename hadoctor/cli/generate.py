@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from hadoctor.facts.subject import Input, Subject
     from hadoctor.generate.description import Description
     from hadoctor.generate.files import Generated
-    from hadoctor.generate.write_toml import DescriptionOptions
+    from hadoctor.generate.values import DescriptionOptions
     from hadoctor.target import Targets
 
 DESCRIPTION_FILE = "cluster.toml"
@@ -137,7 +137,7 @@ def generate(
         ),
     ] = None,
 ) -> None:
-    from hadoctor.generate.write_toml import DescriptionOptions
+    from hadoctor.generate.values import DescriptionOptions
 
     cluster_options = DescriptionOptions(
         name,
@@ -254,7 +254,7 @@ def _write_or_list(
 def _describe(description_text: DescriptionText) -> NoReturn:
     """Prints the description without secrets, and exits. The description is not validated here: the user
     can complete it, and `_parse_description` reports what is missing when it is used."""
-    from hadoctor.generate.write_toml import without_secrets
+    from hadoctor.generate.values import without_secrets
     from hadoctor.report.text import printable
 
     if description_text.path is not None:
@@ -410,7 +410,7 @@ def _load_description(
 ) -> DescriptionText:
     """Returns the description from the file `path`, or from the existing cluster `start` and the options.
     Ends the program if there is nothing to generate."""
-    from hadoctor.generate.write_toml import DescriptionOptions, toml, with_options
+    from hadoctor.generate.values import DescriptionOptions, toml, with_options
 
     if path is not None:
         if start is not None or cluster_options != DescriptionOptions():

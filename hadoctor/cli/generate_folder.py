@@ -16,8 +16,7 @@ from hadoctor.collect.probe.machine import Machine
 from hadoctor.generate.ask import SECRET_KEY_PREFIX, ask_all, read_host_defaults
 from hadoctor.generate.files import MANIFEST_NAME, manifest, plan_changes, raise_config_version
 from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import DescriptionError, toml
 from hadoctor.repair.disk import FileAttributes, TempFile
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable

@@ -3,9 +3,9 @@
 * `description` defines the description of a cluster.
 * `read`, `read_nodes` and `values` read a description from TOML.
 * `ask` builds one interactively, and `start_from` builds one from an existing cluster.
-* `write_toml` builds one from command line options, and writes it as TOML.
+* `values` also builds one from command line options, and writes it as TOML.
 * `configuration` turns a description into resources and constraints.
 * `workloads` adds the resources of applications such as SAP HANA.
-* `node_files`, `scripts` and `readme` write the individual files.
-* `files` puts them together, checks them with hadoctor's rules, and compares them with older files.
+* `node_files` and `scripts` write the individual files.
+* `files` adds the README, checks all files with hadoctor's rules, and compares them with older ones.
 * `convert` converts an existing configuration to other formats."""

@@ -14,7 +14,7 @@ import pytest
 from hadoctor.cli import generate as generate_input
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.facts import Missing, Unknown
-from hadoctor.generate.write_toml import DescriptionOptions
+from hadoctor.generate.values import DescriptionOptions
 from hadoctor.target import DEFAULTS
 from tests.cli.here import hadoctor
 from tests.cli.test_check import with_closed

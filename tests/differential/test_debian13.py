@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.target import DEFAULTS
 from tests.daemon.addresses import first_local
 from tests.daemon.fixtures import CONFS, HOSTS

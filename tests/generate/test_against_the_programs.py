@@ -12,7 +12,7 @@ import pytest
 from hadoctor.generate.description import Description
 from hadoctor.generate.files import Generated, generate
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from tests.daemon import available as daemon_available
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle

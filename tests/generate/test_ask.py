@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from hadoctor.facts.interfaces import HostAddress
 from hadoctor.generate.ask import HostDefaults, ask_all
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.model.address import Literal, parse
 
 from .test_read import told

@@ -10,8 +10,7 @@ from hadoctor.generate.ask import ask_all, read_host_defaults
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import start_from
-from hadoctor.generate.values import DescriptionError
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import DescriptionError, toml
 from hadoctor.target import DEFAULTS
 from tests.collect.probe.worlds import world
 from tests.daemon import available

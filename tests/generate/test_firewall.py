@@ -9,7 +9,7 @@ import pytest
 from hadoctor.collect.inputs.corosync import subject
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.obstacles import Passage, accepted_from_anywhere, judge

@@ -14,7 +14,7 @@ import pytest
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from tests import required
 from tests.daemon import available as daemon_available
 from tests.lab.persistent import PACKAGES

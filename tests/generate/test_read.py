@@ -12,8 +12,7 @@ from hypothesis import strategies as st
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError, DescriptionProblem
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import DescriptionError, DescriptionProblem, toml
 
 from .descriptions import sound
 

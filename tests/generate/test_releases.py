@@ -10,7 +10,7 @@ from hadoctor.generate.configuration import defaults, properties
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.scripts import commands
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
 from hadoctor.target import PACEMAKER_TARGETS, Target, release

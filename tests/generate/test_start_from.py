@@ -11,7 +11,7 @@ from hadoctor.collect.inputs.files import subjects
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import ImportedCluster, start_from
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.target import DEFAULTS
 from tests.extent import rounds
 

@@ -9,8 +9,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.generate.values import Path, TomlPositions
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import Path, TomlPositions, toml
 from hadoctor.util.compat import tomllib
 
 KEYS = st.sampled_from(["a", "b", "a-b", "with blank", "é", "dot.ted", "1"])

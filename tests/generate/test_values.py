@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.scripts import crm_script
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from tests.extent import EVERYTHING
 from tests.shell import available
 from tests.shell.fixtures import shell

@@ -9,8 +9,7 @@ import pytest
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.scripts import crm_script
-from hadoctor.generate.values import DescriptionError
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import DescriptionError, toml
 from hadoctor.util.compat import tomllib
 from tests.extent import every_nth, rounds
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from hadoctor.generate.read import read
-from hadoctor.generate.write_toml import toml
+from hadoctor.generate.values import toml
 from hadoctor.util.compat import tomllib
 
 EXAMPLES = Path(__file__).parents[2] / "fixtures" / "descriptions"
