@@ -110,13 +110,13 @@ class _DrillRun(Dialogue):
     def _plan(
         self, diagnosis: Diagnosis, status: PacemakerStatus, requested: str | None
     ) -> DrillPlan:
+        from hadoctor.collect.probe.outage import address_holders, floating_ips, service_ports
         from hadoctor.collect.probe.pacemaker import live_cib
         from hadoctor.facts import Unknown
+        from hadoctor.facts.node.firewall import RunningServices
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.repair.drill import (
             DrillPlan,
-            address_holders,
-            floating_ips,
             local_node_name,
             standby_preview,
         )
@@ -144,12 +144,13 @@ class _DrillRun(Dialogue):
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         measured = tuple(address for address in addresses if address.resource in node_by_resource)
+        ports = service_ports(self.world, pacemaker, measured, diagnosis.facts.get(RunningServices))
         return DrillPlan(
             node,
             local_node,
             pacemaker,
             expected,
-            measured,
+            (*measured, *ports),
             self.limit,
             diagnosis.snapshots.members[0].targets,
         )

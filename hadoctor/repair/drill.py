@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
-from hadoctor.collect.probe.outage import Poller, Silence
+from hadoctor.collect.probe.log import with_failure_logs
+from hadoctor.collect.probe.outage import Gap, OutageMeter, ProbedAddress
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.world import World
@@ -19,10 +20,9 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.address import Literal
-from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
+from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.cib_patch import online_command, standby_repair
 from hadoctor.repair.disk import RefusedError
@@ -35,7 +35,9 @@ from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import (
     DownResource,
     Move,
+    explain_by_failures,
     explain_stopped,
+    failure_reason,
     find_moves,
     find_stopped,
     state_after_loss,
@@ -162,19 +164,6 @@ class DrillPhase(NamedTuple):
     down: tuple[DownResource, ...]
     """Resources that ran before the drill and are now down."""
     failures: tuple[Failure, ...] = ()
-
-
-class Gap(NamedTuple):
-    """How long a floating IP did not answer."""
-
-    resource: str
-    address: str
-    away: Silence | None = None
-    """The gap while the node went on standby (`back`: while it returned). None if unknown; see `why`."""
-    back: Silence | None = None
-    seen_from: str = ""
-    """The node that sent the requests, and whether it had the address itself."""
-    why: str = ""
 
 
 class DrillOutcome(NamedTuple):
@@ -305,8 +294,6 @@ def _idle_state(world: World) -> ClusterState | str:
         return str(error)
 
 
-WARM_UP = 0.5
-"""Seconds of requests to the addresses before the drill begins; only those that reply are measured."""
 MARGIN = 60
 """Seconds after the limit until the timer ends the standby on its own."""
 END_REASON = "the drill is over"
@@ -353,11 +340,9 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
     if isinstance(before, str):
         return DrillOutcome(plan.node, refused=before)
     with DeferSignals() as signals, contextlib.ExitStack() as stack:
-        run = _Drill(world, session, plan, before, notify)
+        run = _Drill(world, session, plan, before, notify, stack)
         try:
-            for address in plan.addresses:
-                run.pollers[address] = stack.enter_context(Poller(address.address))
-            time.sleep(WARM_UP if plan.addresses else 0)
+            run.meter = OutageMeter(plan.addresses, stack)
             return run.run(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is already over, or never began.
@@ -388,11 +373,17 @@ def _start_state(world: World, plan: DrillPlan) -> _Initial | str:
 
 class _Drill:
     def __init__(
-        self, world: World, session: NodeSession, plan: DrillPlan, before: _Initial, notify: Notify
+        self,
+        world: World,
+        session: NodeSession,
+        plan: DrillPlan,
+        before: _Initial,
+        notify: Notify,
+        stack: contextlib.ExitStack,
     ) -> None:
         self.world, self.session, self.plan = world, session, plan
         self.before, self.notify = before, notify
-        self.pollers: dict[ProbedAddress, Poller] = {}
+        self.meter = OutageMeter((), stack)
         self.outcome = DrillOutcome(plan.node)
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
@@ -429,11 +420,12 @@ class _Drill:
         self.notify(f"'{node}' is on standby")
         try:
             away = wait_settled(self.world, node, cluster, self.plan.limit, start, standby=True)
+            ended = self.meter.wait_for_ports()
         except RefusedError as error:
             return str(error)
         finally:
             self._changed_at = time.monotonic()
-        self._spans.append((start, away.ended))
+        self._spans.append((start, ended))
         self.outcome = self.outcome._replace(away=self._phase(away, cluster))
         self._away = away
         self.notify(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
@@ -461,7 +453,7 @@ class _Drill:
         except RefusedError as error:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
-        self._spans.append((self._spans[0][0] if broken else start, back.ended))
+        self._spans.append((self._spans[0][0] if broken else start, self.meter.wait_for_ports()))
         phase = self._phase(back, before)
         elsewhere = find_moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=phase, elsewhere=elsewhere)
@@ -471,36 +463,23 @@ class _Drill:
         moved = find_moves(cluster, settled.cluster, pacemaker)
         move_times = {move: settled.move_duration(move, pacemaker) for move in moved}
         gone = find_stopped(self.before.cluster, settled.cluster, pacemaker)
-        missing = explain_stopped(gone, settled.cluster, pacemaker)
-        failures = tuple(
+        new = tuple(
             failure for failure in settled.cluster.failures if failure not in cluster.failures
+        )
+        failures = with_failure_logs(
+            self.world, ClusterState("", failures=new), self.plan.own
+        ).failures
+        missing = explain_by_failures(
+            explain_stopped(gone, settled.cluster, pacemaker),
+            (*failures, *settled.cluster.failures),
+            pacemaker,
         )
         return DrillPhase(settled.seconds, move_times, missing, failures)
 
     def _gaps(self) -> Iterator[Gap]:
-        before = address_holders(self.plan.addresses, self.before.cluster)
-        during = address_holders(self.plan.addresses, self._away.cluster) if self._away else {}
-        for ip, poller in self.pollers.items():
-            gap = Gap(ip.resource, str(ip.address))
-            if ip.resource not in before:
-                continue
-            if poller.why:
-                yield gap._replace(why=poller.why)
-                continue
-            gaps = [poller.silence(*span) for span in self._spans]
-            away = gaps[0] if gaps and self.outcome.away and not self.outcome.aborted else None
-            back = gaps[1] if len(gaps) > 1 else None
-            why = "" if away or back else "it does not answer echo requests (ICMP)"
-            held = before[ip.resource], during.get(ip.resource, "")
-            yield gap._replace(away=away, back=back, seen_from=self._sender(*held), why=why)
-
-    def _sender(self, before: str, during: str) -> str:
-        local = self.plan.own
-        if before == local != during:
-            return f"{local}, which held it before, so this is the gap seen from inside"
-        if during == local != before:
-            return f"{local}, which held it during the test, so this is the gap seen from inside"
-        return f"{local}, which held it itself" if local == before else local
+        completed = bool(self.outcome.away and not self.outcome.aborted)
+        during = self._away.cluster if self._away else None
+        return self.meter.gaps(self._spans, completed, self.plan.own, self.before.cluster, during)
 
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
@@ -511,39 +490,19 @@ class _Drill:
                 if phase is self.outcome.back or missing.resource not in allowed:
                     yield f"'{missing.resource}' is down {when}: {missing.why}"
             for failure in phase.failures:
-                reason = failure.reason or failure.meaning
                 where = f"'{failure.resource}' on '{failure.node}'"
-                yield f"the {failure.task} of {where} has failed: {reason}"
+                yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
+        is_up = not (self.outcome.away and self.outcome.away.down)
         for gap in self.outcome.gaps:
             if gap.back is not None and not gap.back.ended:
-                yield f"{gap.address} ('{gap.resource}') does not answer at the end"
+                yield f"{gap.target} ('{gap.resource}') does not answer at the end"
+            elif gap.port and is_up and gap.away is not None and not gap.away.ended:
+                yield f"{gap.target} ('{gap.resource}') did not answer during the test"
         cib = live_cib(self.world)
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"
             return
-        if status.configuration(cib) != status.configuration(self.before.cib):
+        if status.was_edited(self.before.cib, cib, agent_attributes(self.plan.pacemaker)):
             yield "somebody changed the configuration during the test"
         if status.STANDBY in status.attributes(cib, self.plan.node):
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
-
-
-class ProbedAddress(NamedTuple):
-    resource: str
-    address: Literal
-
-
-def floating_ips(pacemaker: Pacemaker) -> tuple[ProbedAddress, ...]:
-    """Returns the floating IPs that have an address in the configuration and are not cloned."""
-    addresses = []
-    for resource in pacemaker.services:
-        ip = FloatingAddress(resource) if is_address(resource) else None
-        if ip is None or ip.depends or ip.is_lvs_real_server or resource.clone is not None:
-            continue
-        if ip.literal is not None and not ip.literal.loopback:
-            addresses.append(ProbedAddress(resource.id, ip.literal))
-    return tuple(addresses)
-
-
-def address_holders(addresses: Iterable[ProbedAddress], cluster: ClusterState) -> dict[str, str]:
-    where = {resource.id: resource.nodes for resource in cluster.resources}
-    return {ip.resource: nodes[0] for ip in addresses if (nodes := where.get(ip.resource))}

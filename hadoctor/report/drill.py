@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.collect.probe.outage import Silence
-    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview, Gap, ProbedAddress
+    from hadoctor.collect.probe.outage import Gap, ProbedAddress, Silence
+    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview
     from hadoctor.scheduler.moves import DownResource, Move
 
 Lines = Iterator[list[Piece]]
@@ -29,7 +29,7 @@ def preview_lines(
     elif not expected.down:
         yield [("plain", "    nothing stays down")]
     for address in addresses:
-        yield [("dim", f"  measured: {address.address} ({printable(address.resource)})")]
+        yield [("dim", f"  measured: {address.target} ({printable(address.resource)})")]
     for note in notes:
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
 
@@ -71,8 +71,8 @@ def _phase_lines(title: str, phase: DrillPhase) -> Lines:
 
 
 def _outage_line(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
-    """Returns the line that says how long a floating address did not answer."""
-    head = f"  {gap.address} ({printable(gap.resource)}): "
+    """Returns the line that says how long a floating address or a port did not answer."""
+    head = f"  {gap.target} ({printable(gap.resource)}): "
     if silence is None:
         return [HANG, ("plain", f"{head}not measured: {printable(gap.why)}")]
     longest = f"{silence.longest:.2f} s"
@@ -126,7 +126,8 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
         "passed": None if outcome.refused else outcome.passed,
         "away": _phase_object(outcome.away),
         "back": _phase_object(outcome.back),
-        "addresses": [_gap_object(gap) for gap in outcome.gaps],
+        "addresses": [_gap_object(gap) for gap in outcome.gaps if not gap.port],
+        "ports": [{**_gap_object(gap), "port": gap.port} for gap in outcome.gaps if gap.port],
         "elsewhere": [move._asdict() for move in outcome.elsewhere],
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],

@@ -6,7 +6,13 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
+from hadoctor.facts.logs.failures import telling_reason
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Failure,
+    ResourceState,
+    without_instance_number,
+)
 from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question, Reasons, WaitFinder
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -156,6 +162,31 @@ def explain_stopped(
         return "nothing is promoted: " * question.promoted + (cause or explanation.why(question))
 
     return tuple(DownResource(name, why(question)) for name, question in questions.items())
+
+
+def failure_reason(failure: Failure) -> str:
+    """Returns why an action failed: what its node has logged, or else what Pacemaker knows."""
+    reason = telling_reason(failure.reason)
+    if failure.logged and (failure.by_service or not reason):
+        return f'it logged "{failure.logged[0]}"'
+    return reason or failure.meaning
+
+
+def explain_by_failures(
+    down: Iterable[DownResource], failures: Sequence[Failure], pacemaker: Pacemaker
+) -> tuple[DownResource, ...]:
+    """Returns stopped resources with a failed action of theirs as the reason, if they have one."""
+
+    def explained(stopped: DownResource) -> DownResource:
+        resource = pacemaker.resources.get(stopped.resource)
+        members = {member.id for member in resource.walk()} if resource else set()
+        for failure in failures:
+            if (name := without_instance_number(failure.resource)) in members:
+                action = f"the {failure.task} of '{name}' failed on {failure.node}"
+                return stopped._replace(why=f"{action}: {failure_reason(failure)}")
+        return stopped
+
+    return tuple(map(explained, down))
 
 
 def _merge_members(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:

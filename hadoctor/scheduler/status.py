@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from fnmatch import fnmatchcase
 
 from hadoctor.model.pacemaker.values import boolean
 
@@ -22,6 +23,31 @@ def configuration(cib: bytes) -> str:
     """Returns the configuration as text that can be compared, with its version."""
     section = ET.fromstring(cib).find("configuration")
     return f"{version(cib)} {'' if section is None else ET.canonicalize(ET.tostring(section))}"
+
+
+def was_edited(before: bytes, after: bytes, agent_attributes: Sequence[str]) -> bool:
+    """Returns whether a configuration has changed in more than the properties and node attributes that match
+    these patterns. If agents write any, a higher version alone says nothing."""
+
+    def settings(cib: bytes) -> str:
+        root = ET.fromstring(cib)
+        for parent in (
+            *root.iterfind("configuration/crm_config"),
+            *root.iterfind("configuration/nodes/node"),
+        ):
+            for values in list(parent):
+                values[:] = [
+                    pair
+                    for pair in values
+                    if not any(fnmatchcase(pair.get("name", ""), name) for name in agent_attributes)
+                ]
+                if not len(values):
+                    parent.remove(values)
+        section = root.find("configuration")
+        return "" if section is None else ET.canonicalize(ET.tostring(section), strip_text=True)
+
+    compared = settings if agent_attributes else configuration
+    return compared(before) != compared(after)
 
 
 def attributes(cib: bytes, node: str) -> dict[str, str]:

@@ -8,7 +8,7 @@ The cluster moves a service, but not its files. If `haproxy.cfg` or `drbd.d` is 
 the service starts with old settings there, or not at all, and this shows only during a failover.
 
 Only hashes are compared. Comments, blank lines, lines that may contain a secret, and the host's own names and
-addresses are left out.
+addresses are left out. Equal files never differ, even if they list all nodes.
 
 ## When to ignore it
 
@@ -56,8 +56,15 @@ def service_config_differs(peers: Peers) -> Findings:
     if peers.configuration is None:
         return
     owner, configuration = peers.configuration
+    # A file that lists all nodes has another digest on each, as each leaves out its own names. So equal files
+    # get the digest of the first node that has them.
+    first_digest: dict[tuple[str, str], str] = {}
+    for file in (file for _, configs in peers.each(ServiceConfigs) for file in configs.files):
+        first_digest.setdefault((file.path, file.plain or file.digest), file.digest)
     digests = {
-        peer: {file.path: file.digest for file in configs.files}
+        peer: {
+            file.path: first_digest[file.path, file.plain or file.digest] for file in configs.files
+        }
         for peer, configs in peers.each(ServiceConfigs)
     }
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in digests}

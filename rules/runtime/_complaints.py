@@ -1,10 +1,11 @@
 """Turns the error messages in pasted log lines into findings."""
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
-from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind
-from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, Complaint
+from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind, explain_message
+from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, Complaint, quote_line
+from hadoctor.facts.logs.failures import STOPPED, correction_of
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -42,7 +43,7 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
         event for event in log.events if event.kind == "started" and event.time > complaint.last
     )
     recovered = any(event.values.get("resource") == resource for event in started)
-    return Finding(
+    finding = Finding(
         # The message of a resource or fencing target gets no count, which would mislead: several nodes log
         # the same failure, and the scheduler repeats it.
         meaning.says + ("" if resource or target else _describe_repeats(complaint)),
@@ -55,6 +56,27 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
         layer=next((layer for mask, layer in LAYERS if mask & conditions), "corosync"),
         causes=meaning.causes,
         shows=conditions,
+    )
+    return _with_service_error(finding, complaint.values)
+
+
+def _with_service_error(finding: Finding, values: Mapping[str, str]) -> Finding:
+    """Returns the finding about a failed action with what its service has logged, which outranks the exit
+    code and the exit reason."""
+    if not values.get("logged") or explain_message(values["logged"], values["resource"]):
+        return finding
+    resource, where, line = values["resource"], values["where"], values["logged"]
+    message = f"the {values['task']} of '{resource}' failed on {where}: {quote_line(line)}"
+    if values["ending"] == STOPPED:
+        message = (
+            f"someone stopped '{resource}' on {where} outside the cluster at {values['logged_at']};"
+            " it did not crash"
+        )
+    return finding._replace(
+        message=message,
+        at=evidence(f"the log at {values['logged_at']}", line),
+        notes=(Note(finding.at, "the result"),),
+        fix=guided(correction_of(line, values["ending"], where)),
     )
 
 

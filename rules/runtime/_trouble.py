@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import MessageExplanation, explain_message
-from hadoctor.facts.logs.events import quote_best_line
+from hadoctor.facts.logs.events import quote_line
+from hadoctor.facts.logs.failures import CRASHED, STOPPED, correction_of, telling_reason
 from hadoctor.facts.node.cluster import (
     ClusterState,
     FailedOn,
@@ -52,6 +53,28 @@ PACKAGES = {
 """The package that contains an agent, by its class and provider."""
 
 
+_ENDINGS = {
+    STOPPED: "it was stopped outside the cluster, and did not crash",
+    CRASHED: "the service has crashed",
+}
+
+
+def describe_failure(failure: Failure) -> str:
+    """Returns a failure as a clause about its resource: `its start failed on n1 (exit reason)`."""
+    action = failure.task if failure.task not in ("promote", "demote") else f"{failure.task} action"
+    outcome = summarize_failure(failure._replace(reason="")).rpartition(": ")[2]
+    reason = telling_reason(failure.reason)
+    if outcome == "timed out":
+        text, outcome = f"its {action} timed out on {failure.node}", ""
+    elif (failure.task, outcome) == ("monitor", "not running"):
+        text, outcome = f"its monitor found it not running on {failure.node}", ""
+    else:
+        text = f"its {action} failed on {failure.node}"
+    is_general = outcome in ("error", "unknown error", "error occurred")
+    details = ": ".join(filter(None, ("" if is_general else outcome, reason)))
+    return f"{text} ({details})" if details else text
+
+
 class TroubleKind(Enum):
     """The kinds of trouble, the worst first. A resource is in only one of these states."""
 
@@ -88,7 +111,13 @@ class ResourceTrouble(NamedTuple):
             )
         )
 
-    def finding(self, message: str, why: str = "", severity: Severity | None = None) -> Finding:
+    def finding(
+        self,
+        message: str,
+        why: str = "",
+        severity: Severity | None = None,
+        describe: Callable[[Failure], str] = summarize_failure,
+    ) -> Finding:
         """Returns a finding with the message, the failures, and the command that cleans them up.
 
         `why` defaults to the meaning of the first failure."""
@@ -105,8 +134,10 @@ class ResourceTrouble(NamedTuple):
             explanation or any(map(lacks_agent, failures))
         )
         named = failures if self.pasted else failures[:1]
+        if named and named[0].by_service and not explanation:
+            cause = _ENDINGS.get(named[0].ending, "")
         return Finding(
-            message + (f": {'; '.join(map(summarize_failure, named))}" if named else ""),
+            message + (f": {'; '.join(map(describe, named))}" if named else ""),
             at=crm_mon_evidence(f'id="{self.instances.id}"'),
             notes=tuple(
                 Note(crm_mon_evidence("failures"), summarize_failure(failure))
@@ -129,11 +160,14 @@ class ResourceTrouble(NamedTuple):
     def _explanation(self) -> MessageExplanation | None:
         """Returns the explanation of the first failure, if hadoctor knows its message.
 
-        What the agent logged comes before its exit reason, because it is closer to the cause."""
+        What the agent logged comes before its exit reason, because it is closer to the cause. An error of the
+        service itself outranks both."""
         explanations = (
             explain_message(line, self.instances.id, failure.node)
             for failure in merge_failures(self.failures)[:1]
-            for line in (*failure.logged, failure.reason)
+            for line in (
+                failure.logged[:1] if failure.by_service else (*failure.logged, failure.reason)
+            )
             if line
         )
         return next(filter(None, explanations), None)
@@ -145,6 +179,8 @@ class ResourceTrouble(NamedTuple):
         agent = name.split(":")
         if explanation := self._explanation:
             return explanation.do
+        for failure in (failure for failure in self.failures if failure.by_service):
+            return correction_of(failure.logged[0], failure.ending, failure.node)
         if lacking := [failure.node for failure in self.failures if lacks_agent(failure)]:
             noun = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])
@@ -225,14 +261,18 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
     """Returns the finding with a note that quotes what the agent logged.
 
     Many agents give Pacemaker no reason for a failure, or only a symptom."""
-    for failure in failures:
+    # A failed stop often only follows from the start whose log has the cause.
+    for failure in sorted(failures, key=lambda failure: not failure.by_service):
         if failure.logged:
             at = evidence(failure.log, " | ".join(failure.logged))
             note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
-            # An agent's lines are already ranked, whereas those of a unit are in order of time.
-            ranked = not failure.log.startswith("journalctl")
-            best = quote_best_line(failure.logged[:1] if ranked else failure.logged)
-            finding = finding.quoting(failure.node, best)
+            if failure.ending:
+                note = Note(at, f"logged on {failure.node} before the monitor failed")
+            if failure.ending == STOPPED:
+                message = f"{finding.message}; someone had stopped it outside the cluster"
+                finding = finding._replace(message=message, common=finding.message)
+            else:
+                finding = finding.quoting(failure.node, quote_line(failure.logged[0]))
             return finding._replace(notes=(note, *finding.notes))
     unexplained = {
         (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))

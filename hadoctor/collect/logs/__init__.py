@@ -10,6 +10,7 @@ import re
 import stat
 import sys
 import time
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from io import BytesIO
 from itertools import chain
@@ -35,8 +36,24 @@ from hadoctor.collect.probe.tasks import OldLogs, read_old_logs
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import search_keys
-from hadoctor.facts.logs.events import NodeLog, find_complaints, may_hide_events, read_events
-from hadoctor.facts.logs.records import MONTH, Record, parse_stamp, stated_zone
+from hadoctor.facts.logs.events import (
+    NodeLog,
+    failed_executions,
+    find_complaints,
+    may_hide_events,
+    read_action_in_text,
+    read_events,
+    with_action_logs,
+)
+from hadoctor.facts.logs.failures import FAILED_RESULT, ActionLog, FailedAction
+from hadoctor.facts.logs.records import (
+    MONTH,
+    Record,
+    line_time,
+    parse_stamp,
+    read_text_log,
+    stated_zone,
+)
 from hadoctor.facts.logs.scan import Scanner, has_times
 from hadoctor.facts.node.log import Log, RecentLog
 from hadoctor.model.distributions import settings_files
@@ -71,6 +88,9 @@ _NODE_SUBFOLDER = re.compile(
 """The end of a path that lies below the folder of its node, such as `/var/log/pacemaker`."""
 _MAX_METADATA_SIZE = 8 * MIB
 _MAX_GAPS = 10
+_MAX_EXCERPTS, _EXCERPT_BYTES = 4, 64 * 1024
+_MAX_RESULTS = 200
+"""How many results at the end of a chunk are searched for a failed one."""
 
 
 def read_log_files(
@@ -102,6 +122,8 @@ def read_log_files(
     damage = [gap for path, gap in reader.damage if path in with_lines]
     reader.gaps[:0] = damage
     nodes = {log.node: log for log in (*reader.saved, *node_logs.nodes)}
+    if actions := list(reader.action_logs(now)):
+        nodes = {name: with_action_logs(log, actions) for name, log in nodes.items()}
     gaps = [*reader.gaps[:_MAX_GAPS], *node_logs.gaps]
     if len(reader.gaps) > _MAX_GAPS:
         gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
@@ -141,6 +163,8 @@ class _LogReader:
         """The value for `Logs.files`."""
         self.done: set[str] = set()
         """The inputs that already have a message in `gaps`."""
+        self._excerpts: dict[str, deque[bytes]] = {}
+        """The text around the last failed actions, by the name of the log."""
         self._input = ""
         """The path of the input that is being read."""
 
@@ -250,7 +274,19 @@ class _LogReader:
                 (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
             )
             self.files += [name, os.path.join(self._input, name)]
-            self.scanner.add(name, content, written)
+            kept = self._excerpts[name] = deque(maxlen=_MAX_EXCERPTS)
+            self.scanner.add(name, _keeping_failures(content, kept), written)
+
+    def action_logs(self, now: float) -> Iterator[ActionLog]:
+        """Yields what the logs say about their last failed actions."""
+        for name, excerpts in self._excerpts.items():
+            for excerpt in excerpts:
+                text = excerpt.decode("utf-8", "replace")
+                records = list(read_text_log(text, {"": 0}, now, 0))
+                for run in failed_executions(records)[-_MAX_EXCERPTS:]:
+                    host = records[run.position].host
+                    own = [record for record in records if record.host in ("", host)]
+                    yield read_action_in_text(run.action(), name, own)
 
     def _counted(self, packed: Iterator[bytes], budget: UnpackBudget) -> Iterator[bytes]:
         """Yields the decompressed chunks, and counts them against the budget and as progress."""
@@ -318,6 +354,20 @@ class _LogReader:
         why = (error.strerror or str(error)).lower() if isinstance(error, OSError) else error
         self.gaps.append(f"{name}: {why}")
         self.done.add(self._input)
+
+
+def _keeping_failures(content: Iterator[bytes], excerpts: deque[bytes]) -> Iterator[bytes]:
+    """Yields the chunks of a log, and adds the text around the last failed action of each to `excerpts`. The
+    scanner keeps only the lines of the cluster, but those of a service may explain the failure."""
+    for chunk in content:
+        at = chunk.rfind(b"Result of ")
+        for _ in range(_MAX_RESULTS):
+            if at < 0 or FAILED_RESULT.match(chunk, at):
+                break
+            at = chunk.rfind(b"Result of ", 0, at)
+        if at >= 0 and FAILED_RESULT.match(chunk, at):
+            excerpts.append(chunk[max(at - _EXCERPT_BYTES, 0) : at + _EXCERPT_BYTES])
+        yield chunk
 
 
 def _node_folder(name: str, *, is_input: bool) -> str:
@@ -388,6 +438,8 @@ class LiveLogs(NamedTuple):
 
     logs: OldLogs | Unknown
     names: Mapping[str, str]
+    actions: tuple[ActionLog, ...] = ()
+    """What the node and its services have logged about the latest failed actions."""
 
 
 def fetch_logs(period: Period, world: World) -> NodeSnapshot:
@@ -400,8 +452,28 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
     logs = world.on_node(read_old_logs, search_keys(), settings, since, until)
     conf, host = world.reads([CONF_PATH, "/proc/sys/kernel/hostname"], 1024 * 1024)
     name = "unnamed" if isinstance(host, Unknown) else host.decode("utf-8", "replace").strip()
-    answer = LiveLogs(logs, {} if isinstance(conf, Unknown) else node_names(conf))
+    names = {} if isinstance(conf, Unknown) else node_names(conf)
+    answer = LiveLogs(logs, names, () if isinstance(logs, Unknown) else _read_actions(world, logs))
     return NodeSnapshot(name.partition(".")[0], world.now(), {}, {LiveLogs: answer})
+
+
+def _read_actions(world: World, logs: OldLogs) -> tuple[ActionLog, ...]:
+    """Asks a node about the latest actions that its logs show to have failed."""
+    zone, now = logs.zones[-1][1] if logs.zones else 0, world.now()
+    failed: dict[tuple[int, str, str], tuple[FailedAction, str]] = {}
+    for scan in logs.scans:
+        results = [line for line in scan.text.split(b"\n") if FAILED_RESULT.search(line)]
+        # Each line of a scan begins with its number and a mark.
+        for line in (
+            line.decode("utf-8", "replace").lstrip("0123456789")[1:] for line in results[-50:]
+        ):
+            for run in failed_executions([Record(line_time(line, now, zone), line)]):
+                failed[int(run.ended), run.resource, run.task] = run.action(), line[:40]
+    if not failed:
+        return ()
+    from hadoctor.collect.probe.log import read_actions
+
+    return read_actions(world, [failed[key] for key in sorted(failed, reverse=True)])
 
 
 def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
@@ -423,7 +495,12 @@ def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
         if not any(scan.text for scan in answer.logs.scans):
             failures.append(f"{name}: found no log line in this period")
     node_logs = sort_by_node(logs, names, time.time())
-    return node_logs._replace(gaps=[*failures, *notes, *node_logs.gaps], incomplete=bool(failures))
+    actions = [action for node in nodes.values() for action in node.facts[LiveLogs].actions]
+    return node_logs._replace(
+        nodes=[with_action_logs(log, actions) for log in node_logs.nodes],
+        gaps=[*failures, *notes, *node_logs.gaps],
+        incomplete=bool(failures),
+    )
 
 
 MAX_RECENT_EVENTS = 5000

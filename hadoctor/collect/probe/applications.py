@@ -351,15 +351,18 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
     locations = sorted({path for paths in CONFIG_FILES.values() for path in paths.split()})
     # A file that does not exist gets no digest.
     paths = [path for location in locations for path in _expand_folder(world, location)]
+    own = tuple(host_names_and_addresses(world))
     hashes = world.on_node(
-        file_digests,
-        paths[:SERVICE_CONFIGS_FILES_MAX],
-        SERVICE_CONFIGS_SIZE_MAX,
-        tuple(host_names_and_addresses(world)),
+        file_digests, paths[:SERVICE_CONFIGS_FILES_MAX], SERVICE_CONFIGS_SIZE_MAX, own
     )
     if isinstance(hashes, Unknown):
         return hashes
-    return ServiceConfigs(tuple(ServiceConfig(*pair) for pair in hashes.items()))
+    plain = world.on_node(file_digests, list(hashes), SERVICE_CONFIGS_SIZE_MAX, ())
+    if isinstance(plain, Unknown):
+        return plain
+    return ServiceConfigs(
+        tuple(ServiceConfig(path, digest, plain.get(path, "")) for path, digest in hashes.items())
+    )
 
 
 def _expand_folder(world: World, location: str) -> list[str]:

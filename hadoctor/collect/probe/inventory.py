@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX, host_names_and_addresses
+from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX
 from hadoctor.collect.probe.configuration import decode_lines
 from hadoctor.collect.probe.file_history import is_public, redact_line
 from hadoctor.collect.probe.gather import (
@@ -260,9 +260,8 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
         for path, state in states.items()
         if needs_digest[path] and is_public(targets.get(path, path), state)
     ]
-    hashes = world.on_node(
-        file_digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(host_names_and_addresses(world))
-    )
+    # The host's own names stay in: without them, equal files that list all nodes would differ.
+    hashes = world.on_node(file_digests, texts, SERVICE_CONFIGS_SIZE_MAX, ())
     files = []
     for path, state in states.items():
         if isinstance(state, FileStat):

@@ -3,20 +3,29 @@
 from __future__ import annotations
 
 import re
+import time
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
+from hadoctor.collect.probe.configuration import decode_lines, read_cib, read_corosync_conf
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.gather import Probe, expecting, optional
 from hadoctor.collect.probe.identity import running_daemons, runs_systemd
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.query import running_programs
+from hadoctor.collect.probe.service_tasks import PACEMAKER_LOG, ServiceLogs, read_failed_actions
 from hadoctor.collect.probe.tasks import LogExcerpt, read_journal, read_log_file
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.world import Mounts, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.catalogue import clues
-from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event, read_events
+from hadoctor.facts.logs.events import (
+    LOOKBACK_SECONDS,
+    Event,
+    masked_log,
+    read_events,
+    with_service,
+)
+from hadoctor.facts.logs.failures import ActionLog, FailedAction
 from hadoctor.facts.logs.records import wall_time
 from hadoctor.facts.node.cluster import (
     CIB_FOLDER,
@@ -24,13 +33,15 @@ from hadoctor.facts.node.cluster import (
     DiscardedCib,
     DiscardedCibs,
     Failure,
-    without_instance_number,
+    failed_action,
+    with_action_log,
 )
 from hadoctor.facts.node.log import Log, LogStorage
 from hadoctor.facts.node.services import CONF
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.source import Source
+from hadoctor.target import DEFAULTS
 
 # The events in the logs of the cluster's daemons, and where the journal is stored.
 
@@ -51,7 +62,6 @@ MATCHES += ["_TRANSPORT=kernel", "_TRANSPORT=audit"]
 EARLIER_MATCHES = [*_DAEMON_MATCHES, "_TRANSPORT=kernel PRIORITY=3"]
 """The matches for the time before the current period. They select only the kernel's errors, as its other
 lines can be countless."""
-PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 
 
 def read_log(world: World) -> Log | Unknown:
@@ -174,100 +184,83 @@ def log_storage(world: World) -> LogStorage | Unknown:
     )
 
 
-# The state of the cluster, with what the agents and units of failed actions logged on this node.
+# The state of the cluster, with what the logs of this node say about the actions that failed here.
 
-UNITS_MAX = 5
-"""Maximum number of failed units whose journal is read. Each needs a call of journalctl."""
-UNIT_LINES_MAX = 200
-SLACK_SECONDS = 2
-"""Seconds by which a line may seem older than its action."""
+ACTIONS_MAX = 8
+"""Maximum number of failed actions whose logs are read. Each may need a call of journalctl."""
 
 
 def cluster_state(world: World) -> ClusterState | Unknown:
     state = query_cluster(world)
     if isinstance(state, Unknown) or not (state.failures or state.unfit):
         return state
-    return _add_failure_logs(world, state)
+    return with_failure_logs(world, state, own_name(_without_gaps(world), state))
 
 
-def _add_failure_logs(world: World, state: ClusterState) -> ClusterState:
-    """Adds the log lines about each action that failed on this node. They are only details, so a log that
-    cannot be read leaves no gap."""
-    # With every kind of failure expected, none is recorded as a gap.
+def own_name(world: World, state: ClusterState) -> str:
+    """Returns Pacemaker's name for this node; empty if it is not known."""
+    cmap = running_map(world)
+    return "" if isinstance(cmap, Unknown) else state.name_of(cmap.local_nodeid) or ""
+
+
+def _without_gaps(world: World) -> World:
+    """Returns a world for details: with every kind of failure expected, none is recorded as a gap."""
     for kind in Missing:
         world = expecting(world, kind)
-    cmap = running_map(world)
-    own_id = str(cmap.local_nodeid) if not isinstance(cmap, Unknown) else ""
-    name = next((node.name for node in state.nodes if node.id == own_id), None)
-    failures = [failure for failure in (*state.failures, *state.unfit) if failure.node == name]
-    agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
-    agent_by_failure = {
-        failure: agents.get(without_instance_number(failure.resource), "") for failure in failures
-    }
-    units = [
-        failure
-        for failure in failures
-        if agent_by_failure[failure].startswith(("systemd:", "service:"))
-    ]
-    logged = _add_agent_logs(world, [failure for failure in failures if failure not in units])
-    for failure in units[:UNITS_MAX] if units and runs_systemd(world) else ():
-        logged[failure] = _add_unit_log(world, failure, agent_by_failure[failure].partition(":")[2])
-    return state._replace(
-        failures=tuple(logged.get(failure, failure) for failure in state.failures),
-        unfit=tuple(logged.get(failure, failure) for failure in state.unfit),
-    )
+    return world
 
 
-def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
-    """Returns a copy of each failure with the lines that its agent logged, by the original failure."""
-    from hadoctor.facts.logs.events import agent_failure_lines, agent_timeout_lines
+def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterState:
+    """Adds the log lines about each action that failed on `node`, which must be that of `world`."""
+    here = [failure for failure in (*state.failures, *state.unfit) if failure.node == node]
+    # The status states the time in the node's zone, which only the node can apply.
+    actions = [(failed_action(failure), _local_stamp(failure.when)) for failure in here]
+    logs = dict(zip(here, read_actions(world, actions), strict=False))
 
-    names = {without_instance_number(failure.resource).lower() for failure in failures}
-    # Selects the lines that name one of the resources, as in `IPaddr2(vip)` or `vip_start_0`, with 0 lines
-    # of context.
-    resource_clues = {
-        clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")
-    }
-    log = world.on_node(read_log_file, PACEMAKER_LOG, 0, resource_clues) if failures else None
-    if not isinstance(log, LogExcerpt):
-        return {}
-    completed = {}
-    for failure in failures:
-        name, task = (
-            without_instance_number(failure.resource),
-            failure.task.replace("probe", "monitor"),
+    def explained(failures: tuple[Failure, ...]) -> tuple[Failure, ...]:
+        return tuple(
+            with_action_log(failure, logs[failure]) if failure in logs else failure
+            for failure in failures
         )
-        if (local_time := wall_time(failure.when)) is not None:
-            since = local_time - log.zone
-        else:
-            # The status has no time for a probe with one of the UNFIT_CODES, so the last log line about
-            # that probe is used.
-            probes = (line.time for line in log.records if f" {name}_{task}_0" in line.line)
-            since = max(probes, default=float("inf"))
-        later = [line for line in log.records if line.time >= since - SLACK_SECONDS]
-        if failure.status.lower() == "timed out":
-            lines = agent_timeout_lines(later, name, task)
-        else:
-            lines = agent_failure_lines(later, name, task, failure.reason)
-        completed[failure] = failure._replace(logged=lines, log=PACEMAKER_LOG if lines else "")
-    return completed
+
+    return state._replace(failures=explained(state.failures), unfit=explained(state.unfit))
 
 
-def _add_unit_log(world: World, failure: Failure, name: str) -> Failure:
-    from hadoctor.facts.logs.events import unit_failure_lines
+def _local_stamp(when: str) -> str:
+    wall = wall_time(when)
+    return time.strftime("%Y-%m-%dT%H:%M:%S ", time.gmtime(wall)) if wall else ""
 
-    unit = name if name.endswith((".service", ".mount", ".socket")) else f"{name}.service"
-    # `read_journal` splits its command line at white space, so a name with any would become several
-    # arguments.
-    if unit.split() != [unit]:
-        return failure
-    matches = [f"_SYSTEMD_UNIT={unit}", f"_PID=1 UNIT={unit}"]
-    # The period has no limits (0, 0), and the empty clue selects every line.
-    log = world.on_node(read_journal, 0, 0, matches, UNIT_LINES_MAX, {"": 0})
-    if not isinstance(log, LogExcerpt) or (local_time := wall_time(failure.when)) is None:
-        return failure
-    lines = unit_failure_lines(log.records, local_time - log.zone, starting=failure.task == "start")
-    return failure._replace(logged=lines, log="journalctl" if lines else "")
+
+def read_actions(
+    world: World, actions: Sequence[tuple[FailedAction, str]]
+) -> tuple[ActionLog, ...]:
+    """Returns what a running node has logged about the first of these actions. Each comes with a text that
+    begins with its time, as a log line does. A log that cannot be read leaves no gap."""
+    from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
+    from hadoctor.model.pacemaker.services import ServiceEntry, service_of
+
+    if not actions:
+        return ()
+    world = _without_gaps(world)
+    cib, mounts = read_cib(world), world.measure(Mounts)
+    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, NodeText) else None
+    shared = () if isinstance(mounts, Unknown) else tuple(mounts.shared)
+    requests = []
+    for action, stamp in actions[:ACTIONS_MAX]:
+        resource = pacemaker.resources.get(action.resource) if pacemaker else None
+        service = service_of(resource) if resource else ServiceEntry(action.resource)
+        places = ServiceLogs(
+            tuple(path for path in service.logs if path not in service.from_cib),
+            tuple(path for path in service.logs if path in service.from_cib),
+            service.config,
+            service.log_setting,
+            service.user,
+            shared,
+        )
+        agent = resource.agent.name if resource and resource.agent else ""
+        requests.append((with_service(action, agent)._asdict(), stamp, places._asdict()))
+    logs = world.on_node(read_failed_actions, requests)
+    return () if isinstance(logs, Unknown) else tuple(map(masked_log, logs))
 
 
 # Looks for configurations that Pacemaker has discarded.

@@ -5,5 +5,6 @@
 * `catalogue` loads the known messages from `messages/`, matches lines against them, and explains what a
   message means and what to do.
 * `unread` tells whether a line that the catalogue does not explain looks like trouble.
+* `failures` picks the lines that say why an action failed, on the node where it failed.
 * `events` turns records into events, which the fact `Log` keeps, and finds the lines that say what went
   wrong."""

@@ -19,7 +19,24 @@ from hadoctor.facts.logs.catalogue import (
     match_line,
     message_kinds,
 )
-from hadoctor.facts.logs.records import Record, wall_time
+from hadoctor.facts.logs.failures import (
+    EXIT_REASON,
+    HARMLESS,
+    MAX_QUOTED_LINES,
+    SYSTEM_ERROR,
+    UNIT_STATES,
+    ActionLog,
+    AgentLine,
+    Execution,
+    FailedAction,
+    LogRecords,
+    executions,
+    parse_agent_line,
+    rank_agent_lines,
+    read_action,
+    service_time,
+)
+from hadoctor.facts.logs.records import DAY, QUARTER_HOUR, Record, wall_time
 from hadoctor.facts.logs.unread import Trouble, after_level, states_level, trouble_in
 from hadoctor.util.secrets import mask_secrets
 
@@ -247,17 +264,17 @@ def _is_expected(event: Event, kind: MessageKind) -> bool:
 
 def _unread_complaints(records: Sequence[Record]) -> list[Complaint]:
     """Returns the lines that look like trouble, the earliest of the most severe first. The lines of a
-    resource's agent stay together, in the order of `_rank_run`."""
+    resource's agent stay together, in the order of `rank_agent_lines`."""
     distinct: dict[str, Record] = {}
     for record in sorted(records, key=lambda record: record.time or float("inf")):
         distinct.setdefault(re.sub(r"\d+", "", record.line), record)
-    runs: dict[tuple[str, str], dict[_AgentLine, Record]] = {}
+    runs: dict[tuple[str, str], dict[AgentLine, Record]] = {}
     leads: list[tuple[Trouble, Record, list[Complaint]]] = []
     for record in distinct.values():
         trouble = trouble_in(record.line)
-        if _EXIT_REASON in record.line:
+        if EXIT_REASON in record.line:
             trouble = Trouble.ERROR
-        if said := _parse_agent_line(record):
+        if said := parse_agent_line(record):
             # Standard error is full of chatter, so it counts only by its words.
             if said.is_reason or (trouble_in(said.text) if said.is_stderr else trouble):
                 runs.setdefault((said.resource, said.pid), {})[said] = record
@@ -270,7 +287,7 @@ def _unread_complaints(records: Sequence[Record]) -> list[Complaint]:
         if resource not in worst_runs or trouble > worst_runs[resource][0]:
             quotes = [
                 _quote(UNKNOWN_AGENT_ERROR, run[said], said.text, resource)
-                for said in _rank_run(list(run))
+                for said in rank_agent_lines(list(run))
             ]
             worst_runs[resource] = trouble, next(iter(run.values())), quotes
     order = {id(record): position for position, record in enumerate(distinct.values())}
@@ -368,156 +385,125 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
     return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 
 
-# Failed actions: picks the lines that say why an action failed from the log of its agent or unit. An exit
-# reason is only the agent's last message, and often just a symptom, such as "[findif] failed". The cause is
-# in the lines before it, whatever their wording.
+# Failed actions in a log that is given as text, and what `failures.read_action` finds out about them.
 
-MAX_QUOTED_LINES = 3
-MAX_FAILURE_DELAY = 300.0
-"""The maximum seconds between the failure of a unit and the time that Pacemaker records. A start takes a
-while, and a monitor notices a failure late."""
-FINAL_SECONDS = 5.0
-"""A service logs why it gives up within this many seconds before it ends."""
-_AGENT_LOG = re.compile(
-    r"\w\(([\w.-]{1,200})(?::\d+)?\)(?:\[(\d+)\])?:\s+(?:2[\d/]{9}_[\d:]{8} )?"
-    r"(ERROR|CRIT|WARNING): *(.*)"
+MAX_EXPLAINED_ACTIONS = 20
+_UNIT_OF_CLUSTER = re.compile(
+    r"^systemd: (?:Start|Stopp)(?:ing|ed) (?:\S+ - )?Cluster Controlled ([\w@.-]*\w)"
 )
-_STDERR_LOG = re.compile(
-    r"(?<![\w.-])([\w.-]{1,200})(?::\d+)?_([a-z]+|migrate_\w{2,4})_\d+"
-    r"(?:\[(\w+)\] error output|:(\w+):stderr) \[ (.*) \]"
+_TAG_OF_AGENT = re.compile(r"(?:^|\s)([\w-]{1,40})\(([\w.-]{1,200})(?::\d+)?\)(?:\[\d+\])?:\s")
+
+
+def with_service(action: FailedAction, agent: str) -> FailedAction:
+    """Returns an action with the unit and the processes of its resource, which has this agent."""
+    from hadoctor.model.pacemaker.services import catalogue_entry, unit_name
+
+    entry, (class_, _, name) = catalogue_entry(agent), agent.partition(":")
+    unit = unit_name(name) if class_ in ("systemd", "service") else ""
+    return action._replace(unit=unit, processes=entry.processes if entry else ())
+
+
+def masked_log(log: ActionLog) -> ActionLog:
+    return log._replace(lines=tuple(line._replace(text=quotable(line.text)) for line in log.lines))
+
+
+def failed_executions(records: Sequence[Record], node: str = "") -> list[Execution]:
+    """Returns the latest actions that failed on a node, or on any."""
+    failed = (run for run in executions(records) if run.failed)
+    own = [run for run in failed if node in ("", run.node.partition(".")[0])]
+    return own[-MAX_EXPLAINED_ACTIONS:]
+
+
+def read_action_in_text(
+    action: FailedAction, origin: str, records: Sequence[Record], agent: str = ""
+) -> ActionLog:
+    """Returns why an action failed, from records in which the logs of one node are mixed. Without `agent`,
+    the records tell which agent the resource has."""
+    action = with_service(action, agent or _agent_in_log(action, records))
+    stem = action.unit.removesuffix(".service")
+    names = {stem.partition("@")[0], f"({stem})", action.resource, *action.processes}
+    unit = re.compile(
+        rf"(?<![\w@.-])(?:{re.escape(action.unit)}|Controlled {re.escape(stem)})(?![\w@-])"
+    )
+    journal = [
+        record
+        for record in records
+        if record.shared
+        and (
+            record.program in names
+            or (stem and record.program == "systemd" and unit.search(record.line))
+        )
+    ]
+    files = [
+        record._replace(
+            time=service_time(record.line, record.time or action.time, 0) or record.time
+        )
+        for record in records
+        if not (record.shared or _is_cluster_record(record))
+    ]
+    logs = LogRecords(origin, records), LogRecords(origin, journal)
+    return masked_log(read_action(action, *logs, [LogRecords(origin, files)]))
+
+
+def _is_cluster_record(record: Record) -> bool:
+    head = record.line[:120]
+    return bool(_TAG_OF_AGENT.search(head) or _CLUSTER_DAEMON.search(head))
+
+
+_CLUSTER_DAEMON = re.compile(
+    r"\b(?:pacemaker|corosync|crmd|pengine|lrmd|cib|attrd|stonith|sbd|kernel|fence_)"
+    r"|\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) *\]"
+    r"|^(?:\(\w+\)\s+)?(?:error|crit|warning|notice|info): "
 )
-_REPEATED_REASON = re.compile(
-    r"(?<![\w.-])([\w.-]{1,200})_[a-z]+_\d+@\S+ output \[ ocf-exit-reason:(.*) \]"
-    r"|^Operation \S{1,40} for ([\w.-]{1,200})\S{0,4} \(\S{1,200}\)"
-    r" returned [1-79]\d? \([^:()]{1,60}: (\S.*)\)"
-)
-"""Matches a resource and its exit reason, as the controller logs them or as crm_resource prints them."""
-_UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
-_UNIT_STARTS = re.compile(r"Start(?:ing|ed) ")
-_EXIT_REASON = "ocf-exit-reason:"
 
 
-class _AgentLine(NamedTuple):
-    """A line from an agent. `is_error` is false for a warning."""
-
-    resource: str
-    pid: str
-    text: str
-    is_error: bool = True
-    is_stderr: bool = False
-    is_reason: bool = False
-    task: str = ""
-    """The action; empty if the line does not say."""
-
-
-def _parse_agent_line(record: Record) -> _AgentLine | None:
-    """Parses an error or warning of an agent. An agent logs under its own name, and the executor logs its
-    standard error."""
-    if match := _STDERR_LOG.search(record.line):
-        text, is_reason = match[5].removeprefix(_EXIT_REASON).strip(), _EXIT_REASON in match[5]
-        said = _AgentLine(match[1], match[3] or match[4], text, True, True, is_reason, match[2])
-        return said if text not in ("", "-- empty --") else None
-    if match := _REPEATED_REASON.search(record.line):
-        return _AgentLine(match[1] or match[3], "", match[2] or match[4], is_reason=True)
-    if match := _AGENT_LOG.search(record.line):
-        return _AgentLine(match[1], match[2] or record.pid, match[4].strip(), match[3] != "WARNING")
-    return None
+def _agent_in_log(action: FailedAction, records: Sequence[Record]) -> str:
+    """Returns the agent of a resource, as far as its log lines show it."""
+    units = {}
+    for record in records:
+        tag = _TAG_OF_AGENT.search(record.line[:300]) if action.resource in record.line else None
+        if tag and tag[2] == action.resource:
+            return f"ocf:heartbeat:{tag[1]}"
+        if record.program == "systemd" and (named := _UNIT_OF_CLUSTER.match(record.line)):
+            units[named[1]] = record.time
+    # The logs do not say which unit a resource manages: it has a similar name, or is the only one.
+    alike = [unit for unit in units if unit.partition("@")[0].lower() in action.resource.lower()]
+    is_unit = action.exit_reason in UNIT_STATES
+    guesses = alike or ([*units] if len(units) == 1 else [action.resource]) * is_unit
+    return f"systemd:{guesses[0]}" if guesses else ""
 
 
-def _rank_run(run: Sequence[_AgentLine]) -> list[_AgentLine]:
-    """Returns the most telling lines of one run of an agent: its exit reason, then its own messages from
-    the first on, and standard error last. Later messages tend to be consequences."""
-    ranked = sorted(run, key=lambda line: (not line.is_reason, line.is_stderr))
-    by_text = {line.text: line for line in reversed(ranked)}
-    telling = [line for line in ranked if by_text[line.text] is line]
-    return ([line for line in telling if not _HARMLESS.search(line.text)] or telling)[
-        :MAX_QUOTED_LINES
-    ]
+def logged_values(log: ActionLog) -> dict[str, str]:
+    """Returns the best line about an action as values for an event or a complaint: `logged` is its text,
+    `log` its origin, and `logged_before` the seconds until the result. `by_service` and `ending` are those
+    of `ActionLog`."""
+    line = log.lines[0]
+    return {
+        "logged": line.text,
+        "log": line.origin,
+        "logged_before": f"{max(log.time - line.time, 0) if line.time else 0:.3f}",
+        "by_service": "yes" * log.by_service,
+        "ending": log.ending,
+    }
 
 
-def agent_failure_lines(
-    records: Iterable[Record], resource: str, task: str, reason: str
-) -> tuple[str, ...]:
-    """Returns what the agent logged besides its exit reason, the most telling line first. Only the first
-    failed run in `records` is used."""
-    runs: dict[str, list[_AgentLine]] = {}
-    for line in _agent_lines(records, resource, task):
-        runs.setdefault(line.pid, []).append(line)
+def with_action_logs(node: NodeLog, logs: Iterable[ActionLog]) -> NodeLog:
+    """Returns the log of a node with `logged_values` added to the results of these actions."""
+    by_action: dict[tuple[str, str], list[ActionLog]] = {}
+    for log in (log for log in logs if log.lines and log.time):
+        by_action.setdefault((log.resource, log.task), []).append(log)
 
-    def is_reason(line: _AgentLine) -> bool:
-        # Pacemaker cuts a long reason off.
-        return bool(reason) and line.text.startswith(reason.removesuffix("...").strip())
+    def explained(event: Event) -> Event:
+        key = event.values.get("resource", ""), event.values.get("task", "")
+        for log in by_action.get(key, ()) if event.kind == "result" else ():
+            # The two times may have been read in different zones, which differ by quarter hours.
+            apart = (event.time - log.time + QUARTER_HOUR / 2) % QUARTER_HOUR - QUARTER_HOUR / 2
+            is_same = abs(apart) <= 1 and abs(event.time - log.time) < DAY
+            if is_same and event.values.get("where") == log.node:
+                return event._replace(values={**event.values, **logged_values(log)})
+        return event
 
-    failed = (
-        run
-        for run in runs.values()
-        if any(is_reason(line) if reason else line.is_error for line in run)
-    )
-    lines = [line for line in next(failed, []) if not is_reason(line)]
-    # A program ends its output with the error, after any usage text or traceback.
-    stderr = [line for line in lines if line.is_stderr and not _HARMLESS.search(line.text)]
-    best = sorted(stderr[-MAX_QUOTED_LINES:], key=lambda line: not _SYSTEM_ERROR.search(line.text))
-    own = [line for line in lines if not line.is_stderr]
-    return tuple(quotable(line.text) for line in _rank_run([*own, *best]))
-
-
-def agent_timeout_lines(records: Sequence[Record], resource: str, task: str) -> tuple[str, ...]:
-    """Returns the first errors, or else the first warnings, of the first run in `records` that timed out.
-
-    Such a run has no exit reason. Duplicates are removed, as an agent that waits for its service repeats
-    its messages."""
-    action = rf"(?<![\w.-]){re.escape(resource)}(?::\d+)?_{re.escape(task)}_\d+"
-    killed = re.compile(action + r"(?:\[|:| process \(PID )(\d+)\W{1,4}timed out")
-    pid = next((match[1] for record in records if (match := killed.search(record.line))), None)
-    run = [line for line in _agent_lines(records, resource, task) if line.pid == pid]
-    texts = [line.text for line in run if line.is_error] or [line.text for line in run]
-    return tuple(map(quotable, list(dict.fromkeys(texts))[:MAX_QUOTED_LINES]))
-
-
-def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterator[_AgentLine]:
-    """Yields the errors and warnings of a resource's agent, without those that are of another action."""
-    lines = filter(None, (_parse_agent_line(record) for record in records))
-    return (line for line in lines if line.resource == resource and line.task in ("", task))
-
-
-def unit_failure_lines(
-    records: Sequence[Record], when: float, *, starting: bool
-) -> tuple[str, ...]:
-    """Returns the last lines of the unit's run that failed at about `when`, or else what systemd logged
-    about its end.
-
-    `starting` says that the start failed. Otherwise only recent lines count, as a service that was running
-    may have logged old errors."""
-    messages = [
-        (record.program == "systemd", record.line.partition(": ")[2].strip()) for record in records
-    ]
-    failed = (
-        n
-        for n, (by_systemd, text) in enumerate(messages)
-        if by_systemd and _UNIT_FAILS.search(text)
-    )
-    end = min(failed, key=lambda n: abs(records[n].time - when), default=None)
-    if end is None or abs(records[end].time - when) > MAX_FAILURE_DELAY:
-        return ()
-    starts = (n for n in range(end) if messages[n][0] and _UNIT_STARTS.match(messages[n][1]))
-    begin = max(starts, default=-1) + 1
-    run = list(zip(records, messages, strict=True))[begin : end + 1]
-    earliest = 0 if starting else records[end].time - FINAL_SECONDS
-    service_lines = [
-        text
-        for record, (by_systemd, text) in run
-        if text and not by_systemd and record.time >= earliest
-    ]
-    systemd_lines = [text for _, (by_systemd, text) in run if by_systemd]
-    # In order of preference: the service's errors, its last two lines, what systemd logged before its final
-    # "Failed" line, or that line alone.
-    chosen = (
-        error_lines(service_lines)[:MAX_QUOTED_LINES]
-        or service_lines[-MAX_QUOTED_LINES + 1 :]
-        or systemd_lines[-MAX_QUOTED_LINES:][:-1]
-        or systemd_lines
-    )
-    return tuple(map(quotable, chosen))
+    return node._replace(events=tuple(map(explained, node.events))) if by_action else node
 
 
 # Finds the reason among the last lines of a program that failed, whatever their wording.
@@ -528,20 +514,6 @@ _ERROR_WORD = re.compile(
     r"error|crit|emerg|fatal|fail|unable|cannot|can't|could not|couldn't|denied|invalid", re.I
 )
 _ERROR_LEVEL = re.compile(r"\b(?:error|crit|emerg|fatal|panic): ", re.I)
-_SYSTEM_ERROR = re.compile(
-    r"\w(?:Error|Exception): |no such (?:file|device)|permission denied|not permitted|already in use"
-    r"|no space left|read-only file|too many open|connection refused|no route to|is unreachable"
-    r"|cannot assign|cannot allocate|resource busy|is busy|input/output error|not found",
-    re.I,
-)
-"""Matches an exception or the text of an errno, which is closer to the cause than a program's own
-message."""
-_HARMLESS = re.compile(
-    r"Could not (?:set SCHED_RR|set priority|lock memory|increase RLIMIT_MEMLOCK)|Please use '-h'"
-    r"|^tput: |^Error performing operation: No such device or address"
-)
-"""Messages that explain nothing: corosync continues after the first ones, and fence agents end every error
-with "Please use '-h'". The last is how crm_attribute says that an attribute is not set."""
 _RELAYED_STDERR = re.compile(r"\] (?:stderr:|error output) \[ (.*?) ?\]?$")
 _PREFIX = re.compile(
     r"(?:^|\s)\[[A-Z]{2,6} *\] |^(?:corosync|pacemaker|sbd)[\w-]*(?:\[\d+\])?:\s"
@@ -552,16 +524,21 @@ _PREFIX = re.compile(
 def error_lines(lines: Iterable[str]) -> list[str]:
     """Returns the lines that report an error: those with an error level first, otherwise in their order.
     Later errors tend to be consequences of the first."""
-    relevant = [line for line in dict.fromkeys(lines) if not _HARMLESS.search(line)]
-    errors = [line for line in relevant if _ERROR_WORD.search(line) or _SYSTEM_ERROR.search(line)]
+    relevant = [line for line in dict.fromkeys(lines) if not HARMLESS.search(line)]
+    errors = [line for line in relevant if _ERROR_WORD.search(line) or SYSTEM_ERROR.search(line)]
     return sorted(errors, key=lambda line: not _ERROR_LEVEL.search(line))
 
 
 def quote_best_line(lines: Iterable[str]) -> str:
     """Returns the most informative line, in quotation marks; empty if there is none."""
-    relevant = [line for line in lines if not _HARMLESS.search(line)]
-    best = [*filter(_SYSTEM_ERROR.search, relevant), *error_lines(relevant), *relevant[-1:]]
-    text = strip_log_prefix(best[0]) if best else ""
+    relevant = [line for line in lines if not HARMLESS.search(line)]
+    best = [*filter(SYSTEM_ERROR.search, relevant), *error_lines(relevant), *relevant[-1:]]
+    return quote_line(best[0]) if best else ""
+
+
+def quote_line(line: str) -> str:
+    """Returns the message of a line for a headline: shortened, and in quotation marks."""
+    text = strip_log_prefix(line)
     if len(text) > MAX_HEADLINE_QUOTE:
         text = text[:MAX_HEADLINE_QUOTE].rsplit(" ", 1)[0] + " …"
     return f'"{text}"' if text else ""

@@ -144,12 +144,14 @@ class ServiceBinds(NamedTuple):
 # Hashes of the configuration files of clustered services, to compare nodes.
 
 
-@compared("{path}", digest="checksum")
+@compared("{path}", digest=VARYING, plain=Field("checksum", read=lambda digest: digest or None))
 class ServiceConfig(NamedTuple):
     path: str
     digest: str
     """The beginning of the SHA-256 of the file's content: without comments, blank lines and lines
     that may contain a secret, and with placeholders for the host's own names and addresses."""
+    plain: str = ""
+    """The same without those placeholders, so that it is equal for equal files."""
 
 
 @compared(topic=SymptomTopic.RESOURCES)

@@ -8,6 +8,8 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared, varying
+from hadoctor.facts.logs.failures import ActionLog, FailedAction
+from hadoctor.facts.logs.records import wall_time
 from hadoctor.phrase import listed
 
 EXIT_CODE_NAMES = {
@@ -117,7 +119,11 @@ class Failure(NamedTuple):
     """The log lines in which its agent or unit explained the failure. Only the node where it failed has
     them."""
     log: str = ""
-    """The file or command that `logged` comes from."""
+    """The file or command that the first of these lines comes from."""
+    by_service: bool = False
+    """Whether that line is from the service itself, and so outranks the exit code and the exit reason."""
+    ending: str = ""
+    """`stopped` or `crashed`, if the logs show why a monitor did not find the service."""
 
 
 class Operation(NamedTuple):
@@ -369,6 +375,29 @@ def summarize_failure(failure: Failure) -> str:
         outcome = failure.status.lower()
     reason = f" ({failure.reason})" if failure.reason else ""
     return f"{failure.task} on {failure.node}: {outcome}{reason}"
+
+
+def failed_action(failure: Failure) -> FailedAction:
+    """Returns a failure as a question for `read_action`. Its time is read as if it were UTC."""
+    return FailedAction(
+        without_instance_number(failure.resource),
+        failure.task,
+        wall_time(failure.when) or 0.0,
+        failure.reason,
+        failure.status.lower() == "timed out",
+    )
+
+
+def with_action_log(failure: Failure, log: ActionLog) -> Failure:
+    """Returns a failure with what `read_action` has found."""
+    if not log.lines:
+        return failure
+    return failure._replace(
+        logged=tuple(line.text for line in log.lines),
+        log=log.lines[0].origin,
+        by_service=log.by_service,
+        ending=log.ending,
+    )
 
 
 def merge_failures(failures: Iterable[Failure]) -> list[Failure]:

@@ -1,19 +1,22 @@
-"""The firewall rules of a node, now and after a reboot, and the services that load them."""
+"""The firewall rules of a node, now and after a reboot, the services that load them, and the
+clustered services behind them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared
+from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared, varying
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder, preferred_address
 from hadoctor.facts.node.network import Names, Routes
+from hadoctor.facts.node.traffic import Listener
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.managers import Zone
+from hadoctor.model.firewall.obstacles import ClosedPort, closed_port
 from hadoctor.model.firewall.packets import Host
 from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
 
@@ -197,6 +200,16 @@ def unresolved_names(corosync: Corosync, host: Host) -> tuple[str, ...]:
     )
 
 
+def nodelist_addresses(
+    corosync: Corosync, names: Mapping[str, Literal] | None = None
+) -> set[Literal]:
+    """Returns the addresses of all nodes. `names` are the resolved names of the nodelist."""
+    members = (member.address for link in corosync.links for member in link.members)
+    return {address for address in members if isinstance(address, Literal)} | {
+        *(names or {}).values()
+    }
+
+
 def _nodelist_names(corosync: Corosync) -> Iterator[Name]:
     for link in corosync.links:
         for member in link.members:
@@ -210,3 +223,124 @@ def _peer_interfaces(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], 
         local, peer = parse(route.own), parse(route.peer)
         if route.interface and isinstance(local, Literal) and isinstance(peer, Literal):
             yield (local, peer), route.interface
+
+
+# The clustered services that run on this node according to Pacemaker, and whether clients can reach them.
+
+WEB_PORTS = (80, 443)
+
+
+class RunningService(NamedTuple):
+    """What this node itself shows of a resource that Pacemaker considers running here."""
+
+    resource: str
+    unit: str = ""
+    """Its unit, if the resource is one."""
+    unit_state: str = ""
+    """The unit's ActiveState, or `auto-restart` while systemd waits to start it again."""
+    programs: tuple[str, ...] = ()
+    """The names of which at least one process must have one; empty if they are not known."""
+    processes: int = 0
+    frozen: bool = False
+    """Whether all its processes are stopped by a signal."""
+    age: float = 0.0
+    """Seconds since its oldest process started."""
+    is_server: bool = False
+    """Whether the catalogue says that it listens for clients."""
+    usual_ports: tuple[int, ...] = ()
+    """Its ports according to the CIB or the catalogue. Web servers and proxies have none."""
+    in_kernel: bool = False
+    """Whether it is found by its ports, because no process has its sockets."""
+    replicates: bool = False
+    listeners: tuple[Listener, ...] = ()
+    addresses: tuple[str, ...] = ()
+    """The floating IPs on this node that are in its group, or colocated with it."""
+    logged: tuple[str, ...] = ()
+    """If it is down: the lines that say why. `log` and `ending` are like those of a `Failure`."""
+    log: str = ""
+    ending: str = ""
+
+    @property
+    def is_down(self) -> bool:
+        has_ended = self.unit_state in ("failed", "inactive", "auto-restart")
+        is_settled = self.unit_state in ("", "active")
+        return has_ended or (is_settled and bool(self.programs) and not self.processes)
+
+    @property
+    def is_front_end(self) -> bool:
+        return self.is_server and (not self.usual_ports or self.usual_ports[0] in WEB_PORTS)
+
+    def ports_at(self, address: str, protocol: str = "tcp") -> list[int]:
+        """Returns the ports on which it listens at an address, the one for clients first."""
+        # A socket for all IPv6 addresses usually takes IPv4 too.
+        bound = {address, f"::ffff:{address}", "::", "" if ":" in address else "0.0.0.0"}
+        ports = {
+            listener.port
+            for listener in self.listeners
+            if listener.protocol == protocol and listener.address in bound
+        }
+        return sorted(ports, key=lambda port: (port not in (*self.usual_ports, *WEB_PORTS), port))
+
+
+@varying
+class RunningServices(NamedTuple):
+    """The units, and the services from the catalogue. There are none while the cluster is busy."""
+
+    services: tuple[RunningService, ...] = ()
+
+    def closed_ports(
+        self, rules: RuleSet, interfaces: Interfaces, peers: Collection[Literal]
+    ) -> Iterator[tuple[RunningService, ClosedPort]]:
+        """Yields the services that no client could reach through the firewall of a node with these
+        interfaces. `peers` are the addresses of the other nodes.
+
+        Ports are often closed on purpose: those of a status page, or of a database behind a web server. So
+        a service counts only if its main ports are closed, and it is the one that clients need."""
+        if not rules.tables:
+            return
+        closed = {
+            service: _closed_port(service, rules, interfaces, peers) for service in self.services
+        }
+        for service, port in closed.items():
+            is_back_end = not service.is_front_end
+            has_open_front = any(
+                other_port is None
+                and any(
+                    other.ports_at(address)
+                    for address in set(other.addresses) & {*service.addresses}
+                )
+                and (is_back_end or other.is_front_end)
+                for other, other_port in closed.items()
+            )
+            # Other resources of the cluster may be the only clients of a database, or of a balanced server.
+            is_internal = (
+                port and port.open_to_peers and (service.usual_ports or not service.addresses)
+            )
+            if port and not has_open_front and not is_internal:
+                yield service, port
+
+
+def _closed_port(
+    service: RunningService, rules: RuleSet, interfaces: Interfaces, peers: Collection[Literal]
+) -> ClosedPort | None:
+    """Returns the main port of a service if it is closed at all its addresses."""
+    targets = list(service.addresses)
+    if not targets and (service.is_front_end or service.replicates):
+        own = (address.literal for address in interfaces.addresses)
+        targets = [str(literal) for literal in own if not (literal.loopback or literal.link_local)]
+    names = [interface.name for interface in interfaces.interfaces if interface.name != "lo"][:16]
+    results = []
+    for target in targets[:8]:
+        ports, literal = service.ports_at(target), parse(target)
+        if not ports or not isinstance(literal, Literal):
+            continue
+        near = interfaces.own(literal) or next(iter(interfaces.near(literal)), None)
+        arriving = [near.interface, *names] if near else names
+        main = [port for port in ports if port in (*service.usual_ports, *WEB_PORTS)]
+        closed = [
+            closed_port(rules, literal, port, arriving, peers) for port in (main or ports)[:8]
+        ]
+        # Of several unknown ports, the lowest counts if a rule blocks it by its number.
+        is_singled_out = not main and closed[0] and closed[0].by_number
+        results.append(closed[0] if all(closed) or is_singled_out else None)
+    return results[0] if results and all(results) else None

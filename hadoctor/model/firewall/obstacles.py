@@ -4,7 +4,7 @@ and which rules accept them from anywhere."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ from hadoctor.model.firewall.evaluate import (
     verdict,
 )
 from hadoctor.model.firewall.packets import (
+    EPHEMERAL,
     ITSELF,
     ConnectionState,
     Direction,
@@ -27,8 +28,18 @@ from hadoctor.model.firewall.packets import (
     packets,
     qnetd_packets,
     reverse,
+    single_port,
 )
-from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
+from hadoctor.model.firewall.ruleset import (
+    Element,
+    FieldCondition,
+    FirewallRule,
+    NumberSet,
+    PacketField,
+    RuleSet,
+    TupleSet,
+    VerdictMap,
+)
 
 
 class FirewallObstacle(NamedTuple):
@@ -132,6 +143,89 @@ def _named_ports(text: str, packet: Packet) -> set[str]:
         if int(low) <= wanted <= int(high or low):
             return {str(packet.destination_port)}
     return set()
+
+
+class ClosedPort(NamedTuple):
+    """A TCP port to which no client can connect, and the rule or policy that drops their packets."""
+
+    address: Literal
+    port: int
+    rule: FirewallRule
+    by_number: bool
+    """Whether that rule names the port."""
+    open_to_peers: bool
+    """Whether a rule for all their traffic still lets the other nodes in."""
+
+
+_MAX_SOURCES = 200
+
+
+def closed_port(
+    ruleset: RuleSet,
+    address: Literal,
+    port: int,
+    interfaces: Sequence[str],
+    peers: Collection[Literal],
+) -> ClosedPort | None:
+    """Returns the port if it is certainly closed for all clients. The first of `interfaces` is the one on
+    which they are expected.
+
+    A port that is open to some sources was restricted on purpose. So besides a stranger, an address of each
+    range that any rule names tries to connect."""
+    stranger = parse("203.0.113.9" if address.family == 4 else "2001:db8:ffff::9")
+    assert isinstance(stranger, Literal)
+
+    def attempt(source: Literal, interface: str) -> tuple[Verdict, bool]:
+        packet = Packet(
+            Direction.IN,
+            "tcp",
+            source,
+            address,
+            EPHEMERAL,
+            single_port(port),
+            interface,
+            returns=True,
+        )
+        result = verdict(ruleset, packet)
+        return result, bool(result.rule and _named_ports(result.rule.text, packet))
+
+    first, by_number = attempt(stranger, interfaces[0] if interfaces else "")
+    if not isinstance(first, Blocked):
+        return None
+    named = list(dict.fromkeys(_named_sources(ruleset, address.family)))
+    if len(named) > _MAX_SOURCES:
+        return None
+    open_to_peers = False
+    for source in (stranger, *named, *(peer for peer in peers if peer.family == address.family)):
+        for interface in (
+            dict.fromkeys(interfaces) if source is stranger else interfaces[:1] or [""]
+        ):
+            result, is_for_port = attempt(source, interface)
+            if isinstance(result, Blocked) or source.loopback or source == address:
+                continue
+            is_of_cluster = source in peers or interface not in interfaces[:1]
+            if is_for_port or isinstance(result, Undecided) or not is_of_cluster:
+                return None
+            open_to_peers = True
+    return ClosedPort(address, port, first.rule, by_number, open_to_peers)
+
+
+def _named_sources(ruleset: RuleSet, family: int) -> Iterator[Literal]:
+    """Yields the last address of each range of sources that a rule or a verdict map names."""
+    for rule in ruleset.rules:
+        rows: list[tuple[tuple[PacketField, ...], Element]] = []
+        if isinstance(rule.action, VerdictMap):
+            rows += ((rule.action.fields, element) for element, _ in rule.action.entries)
+        for test in (test for test in rule.tests if isinstance(test, FieldCondition)):
+            if isinstance(test.pool, TupleSet):
+                rows += ((test.fields, row) for row in test.pool.rows)
+            elif isinstance(test.pool, NumberSet) and test.fields == (PacketField.SADDR,):
+                rows += ((test.fields, ((high, high),)) for high in test.pool.highs)
+        for fields, row in rows:
+            for field, value in zip(fields, row, strict=False):
+                is_source = field is PacketField.SADDR
+                if is_source and isinstance(value, tuple) and (value[1] < 1 << 32) == (family == 4):
+                    yield Literal(family, value[1])
 
 
 # What the verdicts on packets mean for a cluster.

@@ -6,13 +6,20 @@ import os
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Iterator
+from itertools import product
 from typing import Any, NamedTuple
 
 from hadoctor.model.host_files import BootMount, is_same_device, is_same_directory
-from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
+from hadoctor.model.pacemaker.agent_info import (
+    FloatingAddress,
+    floating_addresses,
+    is_agent,
+    is_passive,
+    setting_text,
+)
 from hadoctor.model.pacemaker.constraints import ConstraintMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import make_name_resolver
+from hadoctor.model.pacemaker.relations import constraint_pairs, make_name_resolver
 from hadoctor.model.pacemaker.resources import AgentSpec, Resource
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
@@ -47,6 +54,7 @@ class ServiceEntry(NamedTuple):
     compared: tuple[str, ...] = ()
     data: tuple[str, ...] = ()
     logs: tuple[str, ...] = ()
+    log_setting: str = ""
     user: tuple[str, ...] = ()
     socket: tuple[str, ...] = ()
     ports: tuple[str, ...] = ()
@@ -78,7 +86,7 @@ def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
         for key, value in table.items():
             if key not in blank or key == "from_cib":
                 raise ValueError(
-                    f"[{name}]: unknown key {key!r}{did_you_mean(suggest(key, blank))}"
+                    f"[{name}]: unknown key {key!r}{did_you_mean(suggest(key, ServiceEntry._fields))}"
                 )
             if not isinstance(blank[key], tuple):
                 if type(value) is not type(blank[key]):
@@ -91,6 +99,8 @@ def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
         entry = ServiceEntry(**fields)
         if not entry.agents and not entry.units:
             raise ValueError(f"[{name}] needs agents or units")
+        if not re.fullmatch(r"[\w|-]*", entry.log_setting):
+            raise ValueError(f"[{name}]: log_setting must be the name of a setting")
         if entry.replication not in REPLICATIONS:
             raise ValueError(f"[{name}]: replication must be {either(REPLICATIONS[1:])}")
         entries.append(entry)
@@ -204,6 +214,35 @@ def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str])
         tester=expand(entry.tester) or binary if entry.test else (),
         attributes=expand(entry.attributes, alternatives=False),
     )._replace(from_cib=frozenset(from_cib))
+
+
+def floating_addresses_by_service(pacemaker: Pacemaker) -> dict[str, list[FloatingAddress]]:
+    """Returns the floating IPs at which clients reach each top-level resource: those in its group, and those
+    that are colocated with it."""
+    by_top: dict[str, list[FloatingAddress]] = {}
+    for address in floating_addresses(pacemaker):
+        if address.literal and not (address.is_lvs_real_server or address.literal.loopback):
+            by_top.setdefault(address.resource.top.id, []).append(address)
+    addresses = {top: list(own) for top, own in by_top.items()}
+    resolve = make_name_resolver(pacemaker)
+    for colocation in pacemaker.colocations:
+        for pair in constraint_pairs(colocation) if (colocation.score or 0) > 0 else ():
+            first, second = ({part.top.id for part in resolve(member.name)} for member in pair)
+            for top, other in (*product(first, second), *product(second, first)):
+                # A group with an address of its own is reached there.
+                if top not in by_top:
+                    addresses.setdefault(top, []).extend(by_top.get(other, ()))
+    return addresses
+
+
+def agent_attributes(pacemaker: Pacemaker) -> list[str]:
+    """Returns patterns for the node attributes and cluster properties that agents write by themselves."""
+    patterns: list[str] = []
+    for resource in pacemaker.services:
+        patterns += service_of(resource).attributes
+        if resource.promotable:
+            patterns += f"master-{resource.id}", f"master-{resource.id}:*"
+    return patterns
 
 
 def competing_units(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:

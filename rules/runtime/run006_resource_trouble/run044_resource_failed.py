@@ -5,7 +5,9 @@ A resource has failed and does not run.
 ## Why
 
 The exit code of the agent shows where to look: 5 means that something is not installed on that node, 6 that the
-parameters are wrong on every node, 7 that the service had stopped by itself. The logs of the service tell more.
+parameters are wrong on every node, 7 that the service had stopped by itself. Agents use these codes loosely, so
+an error of the service itself outranks them. On the node where the action failed, hadoctor reads the output of the agent,
+the journal of the unit and the log of the service, and quotes the first error.
 
 ## When to ignore it
 
@@ -41,12 +43,14 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import (
     ResourceTrouble,
     TroubleKind,
     crm_mon_evidence,
+    describe_failure,
     find_troubles,
     waiting_note,
     with_agent_error,
@@ -74,22 +78,26 @@ def resource_failed(
     troubles = find_troubles(cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.UNLISTED)
     for reported in sorted(troubles, key=_storage_first):
         trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
-        banned = ", ".join(count.node for count in trouble.instances.banned)
+        name, counts = trouble.instances.id, trouble.instances.banned
+        banned = listed(count.node for count in counts) if counts else ""
+        severity = None
         if trouble.state is TroubleKind.FAILED:
-            finding = trouble.finding(f"resource '{trouble.instances.id}' has failed")
+            message = f"resource '{name}' has failed"
         elif trouble.state is TroubleKind.UNLISTED:
             # An action without an interval, such as a start or stop, is not a recurring monitor.
             is_lasting = banned or any(not failure.interval for failure in trouble.failures)
-            finding = trouble.finding(
-                f"resource '{trouble.instances.id}' failed"
-                + (f" and may not start on {banned} any more" if banned else ""),
-                severity=None if is_lasting else Severity.WARNING,
+            message, severity = (
+                f"resource '{name}' failed",
+                None if is_lasting else Severity.WARNING,
             )
         else:
-            finding = trouble.finding(
-                f"resource '{trouble.instances.id}' is stopped"
-                + (f" and may not start on {banned} any more" if banned else "")
-            )
+            message = f"resource '{name}' is stopped"
+        if banned and not trouble.failures:
+            message += f": it has failed too often on {banned}"
+        finding = trouble.finding(message, severity=severity, describe=describe_failure)
+        if banned and trouble.state is not TroubleKind.FAILED:
+            retry = f"the cluster does not try it on {banned} again until you clean up the failure"
+            finding = finding._replace(why="; ".join(filter(None, (finding.why, retry))))
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
         yield with_agent_error(finding, trouble.failures, log)
 

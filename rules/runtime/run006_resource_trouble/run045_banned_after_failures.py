@@ -40,7 +40,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import TroubleKind, find_troubles, with_agent_error
+from .._trouble import TroubleKind, describe_failure, find_troubles, with_agent_error
 
 
 @rule(
@@ -58,5 +58,6 @@ def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings
         finding = trouble.finding(
             f"resource '{trouble.instances.id}' may not run on {', '.join(count.node for count in banned)} any more{after}",
             "a failover to that node does not work",
+            describe=describe_failure,
         )
         yield with_agent_error(finding, trouble.failures, log)

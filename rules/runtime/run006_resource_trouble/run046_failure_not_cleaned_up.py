@@ -36,11 +36,12 @@ If the failure expires by itself (`failure-timeout`).
 """
 
 from hadoctor.facts.node.cluster import ClusterState, effective_exit_code
+from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import TroubleKind, find_troubles
+from .._trouble import TroubleKind, find_troubles, with_agent_error
 
 HARD_CODES = (2, 3, 4, 5)
 """The exit codes after which Pacemaker keeps a resource off the node until the failure is cleaned up."""
@@ -69,4 +70,5 @@ def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
                 "failed earlier",
                 "the cluster has recovered it" if resource.nodes else "",
             )
-        yield trouble.finding(f"resource '{resource.id}' {message}", why, severity)
+        finding = trouble.finding(f"resource '{resource.id}' {message}", why, severity)
+        yield with_agent_error(finding, trouble.failures, Log())

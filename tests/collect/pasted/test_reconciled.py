@@ -98,7 +98,7 @@ def failures_in(xml):
     for failure in root.iter("failure"):
         task = failure.get("task")
         name = failure.get("op_key").rpartition(f"_{task}_")[0].partition(":")[0]
-        yield rf"'{name}'", rf"{task} on [\w, ]*\b{failure.get('node')}\b"
+        yield rf"'{name}'", rf"{task}(?: [a-z]+){{0,4}} on [\w, ]*\b{failure.get('node')}\b"
     for node in root.iterfind("nodes/node[@unclean='true']"):
         yield (rf"'{node.get('name')}' is unclean",)
     running = {entry.get("id") for entry in root.iterfind(".//resource[@active='true']")}
@@ -144,7 +144,10 @@ def test_faults_in_saved_cibs_are_reported(cib, diagnose):
         ("Failed Resource Actions:", "Failed Resource Actions"),
         ("Failed Actions:\n* web_fly_0 on oak 'odd' (1): call=3", "web_fly_0"),
         ("Failed Actions: * web_start_0 on oak 'error' (1): call=3", "start on oak"),
-        ("Failed Actions:\n* <app>_start_0 on <host> 'error' (1): call=3", "start on <host>"),
+        (
+            "Failed Actions:\n* <app>_start_0 on <host> 'error' (1): call=3",
+            "start failed on <host>",
+        ),
         ("* web_start_0 on oak 'error' (1): call=3, exitraeson='no such disk'", "no such disk"),
         ("* web start on oak returned 'error' (no disk) at XXX after 1s", "error (no disk)"),
         ("* web start on oak returned 'error' owing to a bad disk", "owing to a bad disk"),

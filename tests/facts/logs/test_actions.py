@@ -1,13 +1,44 @@
 """The lines that tell why an action failed."""
 
-from hadoctor.facts.logs.events import agent_failure_lines, unit_failure_lines
+import pytest
+
+from hadoctor.facts.logs.failures import (
+    CRASHED,
+    STOPPED,
+    FailedAction,
+    LogRecords,
+    first_errors,
+    message_of,
+    read_action,
+    service_records,
+    service_time,
+)
 from hadoctor.facts.logs.records import Record
 
 EXECD = "n1 pacemaker-execd     [72] (log_op_output) \tinfo:"
+NO_LOG = LogRecords("", ())
+NOON = 1798372800
+"""2026-12-27 12:00:00 UTC"""
 
 
-def agent(*lines, reason=""):
-    return agent_failure_lines([Record(1, line) for line in lines], "a", "start", reason)
+def texts(log):
+    return tuple(line.text for line in log.lines)
+
+
+def journal(*lines):
+    return LogRecords("journal", [Record(at, line, line.partition(":")[0]) for at, line in lines])
+
+
+def agent(*lines, reason="", task="start", timed_out=False):
+    action = FailedAction("a", task, 0, reason, timed_out)
+    return texts(read_action(action, LogRecords("", [Record(1, line) for line in lines]), NO_LOG))
+
+
+def execution(began, ended, task, result, *lines):
+    controller = "pacemaker-controld: notice:"
+    request = (began, f"{controller} Requesting local execution of {task} operation for a on n1")
+    outcome = (ended, f"{controller} Result of {task} operation for a on n1: {result}")
+    return [*[request][: bool(began)], *((ended, line) for line in lines), outcome]
 
 
 def test_the_run_with_the_exit_reason_counts():
@@ -31,14 +62,41 @@ def test_the_first_complaint_comes_first_even_if_it_is_a_warning():
     assert agent(*lines, reason="another failure") == ()
 
 
-def test_passwords_are_masked():
-    (line,) = agent("Shop(a)[7]: ERROR: login failed with password=Hunter2")
-    assert line == "login failed with password=*******"
+def test_an_agent_that_timed_out_is_found_by_its_process():
+    lines = (
+        "pgsql(a)[5]: ERROR: the probe before it",
+        *["pgsql(a)[7]: WARNING: no password supplied"] * 2,
+        "pacemaker-execd [72] (async_action_complete) info: a_start_0[7] timed out after 12000ms",
+        "pgsql(a)[9]: ERROR: the stop that follows",
+    )
+    assert agent(*lines, timed_out=True) == ("no password supplied",)
+    assert agent(*lines, task="stop", timed_out=True) == ()
 
 
-def unit(*lines, when=100, starting=True):
-    records = [Record(time, line, line.partition(":")[0]) for time, line in lines]
-    return unit_failure_lines(records, when, starting=starting)
+def test_what_a_successful_start_prints_too_is_dropped():
+    noise = f"{EXECD} a_start_0[4] error output [ sysctl: cannot stat /proc/sys/x ]"
+    error = f"{EXECD} a_start_0[9] error output [ shop: the licence has expired ]"
+    log = journal(
+        *execution(10, 11, "start", "ok", noise), *execution(90, 91, "start", "error", noise, error)
+    )
+    assert texts(read_action(FailedAction("a", "start", 90), log, NO_LOG)) == (
+        "shop: the licence has expired",
+    )
+
+
+def test_a_fence_agent_does_not_end_with_its_error():
+    lines = (
+        "fence_redfish[7] stderr: [ 2026-12-27 12:00:00,1 ERROR: Unable to get PowerState ]",
+        "fence_redfish[7] stderr: [ 2026-12-27 12:00:00,2 ERROR: Please use '-h' for usage ]",
+    )
+    log = journal(*execution(10, 11, "start", "error", *lines))
+    assert texts(read_action(FailedAction("a", "start"), log, NO_LOG)) == (
+        "Unable to get PowerState",
+    )
+
+
+def unit(*lines, when=100, task="start"):
+    return read_action(FailedAction("a", task, when, unit="shop.service"), NO_LOG, journal(*lines))
 
 
 def run(time, *lines):
@@ -52,12 +110,114 @@ def run(time, *lines):
 
 def test_the_run_of_a_unit_that_is_nearest_in_time():
     lines = *run(98, (1, "shop: loading"), (1, "shop: expired")), *run(200, (1, "shop: error"))
-    assert unit(*lines) == ("loading", "expired")
-    assert unit(*lines, when=201) == ("error",)
-    assert unit(*lines, when=2000) == ()
+    assert texts(unit(*lines)) == ("expired", "loading")
+    assert texts(unit(*lines, when=201)) == ("error",)
+    assert texts(unit(*lines, when=2000)) == ()
 
 
 def test_old_errors_of_a_service_that_ran_are_not_its_last_words():
     lines = run(98, (40, "shop: error in a request"))
-    assert unit(*lines) == ("error in a request",)
-    assert "status=9/KILL" in unit(*lines, starting=False)[0]
+    assert texts(unit(*lines)) == ("error in a request",)
+    crash = unit(*lines, task="monitor")
+    assert "status=9/KILL" in texts(crash)[0]
+    assert crash.ending == CRASHED
+
+
+def test_a_unit_that_was_stopped_by_hand_did_not_crash():
+    stop = (
+        (90, "systemd: Stopping shop.service..."),
+        (90, "shop: [ALERT] Current worker (6942) exited with code 143 (Terminated)"),
+        (90, "systemd: Stopped shop.service."),
+    )
+    assert unit(*stop, task="monitor").ending == STOPPED
+    by_pacemaker = journal(*execution(90, 92, "stop", "ok"))
+    action = FailedAction("a", "monitor", 100, unit="shop.service")
+    assert read_action(action, by_pacemaker, journal(*stop)).ending == ""
+
+
+def service(text, task="start"):
+    cluster = journal(
+        *execution(NOON - 60, NOON - 58, "start", "ok"),
+        *execution(NOON * (task == "start"), NOON + 2, task, "error"),
+    )
+    file = LogRecords("its.log", service_records(text, NOON, 0))
+    return read_action(FailedAction("a", task, NOON), cluster, NO_LOG, [file])
+
+
+def test_the_log_of_a_service_counts_for_the_time_of_the_action():
+    log = service(
+        "2026-12-27 11:00:00 0 [ERROR] an old error\n"
+        "2026-12-27 11:59:01 0 [ERROR] Plugin 'x' failed, as in every start\n"
+        "2026-12-27 12:00:01 0 [ERROR] Plugin 'x' failed, as in every start\n"
+        "2026-12-27 12:00:01 0 [Warning] Could not increase number of max_open_files\n"
+        "2026-12-27 12:00:01 0 [ERROR] mariadbd: unknown variable 'max_conections=500'\n"
+        "2026-12-27 12:00:01 0 [ERROR] Aborting\n"
+        "2026-12-27 12:00:09 0 [ERROR] a later error\n"
+    )
+    assert texts(log) == ("mariadbd: unknown variable 'max_conections=500'",)
+    assert (log.by_service, log.lines[0].origin) == (True, "its.log")
+
+
+def test_errors_of_clients_do_not_explain_a_failed_monitor():
+    client = '2026-12-27 11:59:40.1 UTC [9] u@db ERROR:  syntax error at or near "x"\n'
+    assert texts(service(client, "monitor")) == ()
+    stop = "2026-12-27 11:59:50.1 UTC [7] LOG:  received fast shutdown request\n"
+    assert service(client + stop, "monitor").ending == STOPPED
+    crash = "2026-12-27 11:59:50.1 UTC [7] LOG:  checkpointer was terminated by signal 9: Killed\n"
+    assert service(client + crash, "monitor").ending == CRASHED
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "2026/12/27 12:00:00 [emerg] 79#79: the text",
+        "2026-12-27 13:00:00.123 +01 [12] FATAL:  the text",
+        "2026-12-27 12:00:00.123 UTC [12] postgres@shop LOG:  the text",
+        "2026-12-27T12:00:00.123456Z 0 [ERROR] the text",
+        "261227 12:00:00 the text",
+        "[Sun Dec 27 12:00:00.123456 2026] [core:crit] [pid 5:tid 7] the text",
+        "123:M 27 Dec 2026 12:00:00.123 # the text",
+    ],
+)
+def test_the_forms_of_logs(line):
+    assert (service_time(line, NOON, 0), message_of(line)) == (NOON, "the text")
+
+
+@pytest.mark.parametrize(
+    ("output", "first"),
+    [
+        (
+            "AH00558: apache2: Could not reliably determine the server's name\n"
+            "AH00526: Syntax error on line 3 of /etc/a.conf:\nInvalid command 'Lisen'\n"
+            "Action 'start' failed.",
+            "AH00526: Syntax error on line 3 of /etc/a.conf: Invalid command 'Lisen'",
+        ),
+        (
+            '2026-12-27 12:00:00.1 GMT [7] LOG:  unrecognized configuration parameter "work_men"\n'
+            '2026-12-27 12:00:00.1 GMT [7] FATAL:  configuration file "/etc/p.conf" contains errors',
+            'unrecognized configuration parameter "work_men"',
+        ),
+        (
+            'Traceback (most recent call last):\n  File "a.py", line 1\n'
+            "    raise KeyError(name)\nKeyError: port",
+            "KeyError: port",
+        ),
+    ],
+)
+def test_the_first_real_error(output, first):
+    assert first_errors(output.split("\n"))[0] == first
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        ">>> 'requirepas hunter2'",
+        ">>> 'masterauth 12345 hunter2' wrong number of arguments",
+        "unknown variable 'wsrep_sst_auht=user:hunter2'",
+        "syntax error in ALTER USER x PASSWORD 'hunter2'",
+        "CREATE USER x IDENTIFIED BY 'hunter2' failed",
+        "error in stats auth admin:hunter2 here",
+    ],
+)
+def test_secrets_that_a_service_repeats_are_masked(line):
+    assert "hunter2" not in message_of(line)

@@ -2,8 +2,7 @@
 
 import pytest
 
-from hadoctor.facts.logs.events import agent_timeout_lines, quote_best_line
-from hadoctor.facts.logs.records import Record
+from hadoctor.facts.logs.events import quote_best_line
 
 SCHEDULING = (
     "corosync:   [MAIN  ] Could not set SCHED_RR at priority 99: Operation not permitted (1)"
@@ -27,15 +26,3 @@ SCHEDULING = (
 )
 def test_the_most_telling_line_is_quoted(lines, said):
     assert quote_best_line(lines) == said
-
-
-def test_an_agent_that_timed_out_is_found_by_its_process():
-    lines = (
-        "pgsql(db)[5]: ERROR: the probe before it",
-        *["pgsql(db)[7]: WARNING: no password supplied"] * 2,
-        "pacemaker-execd [72] (async_action_complete) info: db_start_0[7] timed out after 12000ms",
-        "pgsql(db)[9]: ERROR: the stop that follows",
-    )
-    records = [Record(1, line) for line in lines]
-    assert agent_timeout_lines(records, "db", "start") == ("no password supplied",)
-    assert agent_timeout_lines(records, "db", "stop") == ()

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from hadoctor.collect.probe.outage import REQUEST_INTERVAL, Poller, longest_silence
+from hadoctor.collect.probe.outage import REQUEST_INTERVAL, Poller, PortPoller, longest_silence
 from hadoctor.collect.probe.packets import SMALL_PING, echo_request, reply_number
 from hadoctor.model.address import Literal, parse
 
@@ -100,3 +100,21 @@ def test_no_raw_sockets(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "socket", refused)
     with Poller(Literal(4, 0x7F000001)) as poller:
         assert "operation not permitted" in poller.why
+
+
+def test_a_port_is_measured_without_a_connection() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.setblocking(False)
+        with PortPoller(Literal(4, 0x7F000001), server.getsockname()[1]) as poller:
+            deadline = time.monotonic() + 10
+            while len(poller.answered) < 3 and time.monotonic() < deadline:
+                time.sleep(REQUEST_INTERVAL)
+            with pytest.raises(BlockingIOError):
+                server.accept()
+            server.close()
+            closed = time.monotonic()
+            while poller.asked[-1] < closed + 0.5 and time.monotonic() < deadline:
+                time.sleep(REQUEST_INTERVAL)
+            silence = poller.silence(closed, time.monotonic())
+    assert silence
+    assert silence.seen

@@ -7,17 +7,30 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
 
 from hadoctor.collect.inputs.restore import Alteration, restored_stream
 from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.facts.logs.catalogue import NODE_PLACEHOLDER, clues, search_keys
 from hadoctor.facts.logs.events import (
+    Complaint,
     NodeLog,
-    agent_failure_lines,
+    failed_executions,
     find_complaints,
     is_understood,
+    is_unread,
+    logged_values,
+    read_action_in_text,
     read_events,
+    with_action_logs,
+)
+from hadoctor.facts.logs.failures import (
+    FAILED_RESULT,
+    MAX_FAILURE_DELAY,
+    SERVICE_STAMP,
+    ActionLog,
+    Execution,
 )
 from hadoctor.facts.logs.records import MONTH, Record, known_host, read_json_log, read_text_log
 from hadoctor.facts.logs.scan import (
@@ -28,12 +41,18 @@ from hadoctor.facts.logs.scan import (
     has_times,
     with_numeric_pid,
 )
-from hadoctor.facts.logs.unread import TROUBLE_CLUES, trouble_in
-from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
+from hadoctor.facts.logs.unread import TROUBLE_CLUES, is_from_cluster, trouble_in
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Failure,
+    failed_action,
+    with_action_log,
+    without_instance_number,
+)
 from hadoctor.facts.node.log import Log
 
 ORIGIN = "the pasted log"
-MAX_EXPLAINED_FAILURES = 50
+MAX_EXPLAINED_FAILURES = 20
 _PROGRAMS = (
     "corosync|pacemaker|crmd|pengine|stonith|lrmd|cib|attrd|sbd|pmxcfs|pve-ha-|watchdog-mux|fence_"
     "|dlm_controld|kernel"
@@ -145,7 +164,7 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
         complaint._replace(
             values={**complaint.values, NODE_PLACEHOLDER: _affected_node(complaint.line) or node}
         )
-        for complaint in find_complaints(records, strangers)
+        for complaint in _with_service_errors(find_complaints(records, strangers), text, now)
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
 
@@ -164,17 +183,73 @@ def _is_relevant(record: Record) -> bool:
     return not record.shared or bool(_RELEVANT_PROGRAM.match(record.line))
 
 
+@lru_cache(maxsize=2)
+def _all_records(text: str, now: float) -> list[Record]:
+    return pasted_records(text, {" - ": 0}, now)
+
+
+@lru_cache(maxsize=2)
+def _action_logs(text: str, now: float) -> list[tuple[Execution, ActionLog]]:
+    """Returns the failed actions whose result is in the lines of a host, with what these say about them."""
+    records = _all_records(text, now) if FAILED_RESULT.search(text.encode(errors="replace")) else []
+    return [
+        (run, read_action_in_text(run.action(), ORIGIN, records))
+        for run in failed_executions(records)
+    ]
+
+
+_RESULT_KINDS = (
+    "action-failed",
+    "agent-not-installed",
+    "action-timed-out",
+    "mysql-not-started",
+    "paf-not-started",
+    "postgres-not-started",
+)
+"""The kinds of messages that only say that an action failed."""
+
+
+def _with_service_errors(
+    complaints: Sequence[Complaint], text: str, now: float
+) -> Iterator[Complaint]:
+    """Yields the complaints. The first one about a failed action gets the error of its service as values, and
+    the service's other lines of that time are left out."""
+    explained = [(run, log) for run, log in _action_logs(text, now) if log.by_service]
+    unused = {
+        run.resource: (run, log) for run, log in reversed(_action_logs(text, now)) if log.lines
+    }
+    unused |= {run.resource: (run, log) for run, log in reversed(explained)}
+    for complaint in complaints:
+        resource = complaint.values.get("resource", "")
+        # Agents also return "not installed" for other reasons, so any message outranks that code.
+        if resource in unused and complaint.kind in (
+            _RESULT_KINDS if unused[resource][1].by_service else ("agent-not-installed",)
+        ):
+            run, log = unused.pop(resource)
+            when = time.strftime("%b %d %H:%M:%S", time.gmtime(log.lines[0].time or log.time))
+            action = {"task": run.task, "where": run.node, "logged_at": when}
+            yield complaint._replace(values={**complaint.values, **action, **logged_values(log)})
+        elif not (
+            is_unread(complaint)
+            and not is_from_cluster(complaint.line)
+            and any(log.lines[0].time <= complaint.last <= run.ended for run, log in explained)
+        ):
+            yield complaint
+
+
 def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> ClusterState:
-    """Returns a status in which the failures on `node` have what their agents logged in `text`."""
-    names = {without_instance_number(failure.resource).lower(): 0 for failure in state.failures}
-    records = pasted_records(text, names, now)
+    """Returns a status in which the failures on `node` have what `text` says about them."""
+    agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
 
     def explained(failure: Failure) -> Failure:
-        name, task = without_instance_number(failure.resource), failure.task
         if node and failure.node.partition(".")[0] != node:
             return failure
-        lines = agent_failure_lines(records, name, task.replace("probe", "monitor"), failure.reason)
-        return failure._replace(logged=lines, log=ORIGIN) if lines else failure
+        action, records = failed_action(failure), _all_records(text, now)
+        if not any(abs(record.time - action.time) < MAX_FAILURE_DELAY for record in records):
+            # The status and the log may be in different zones or years.
+            action = action._replace(time=0.0)
+        agent = agents.get(action.resource, "")
+        return with_action_log(failure, read_action_in_text(action, ORIGIN, records, agent))
 
     first, others = state.failures[:MAX_EXPLAINED_FAILURES], state.failures[MAX_EXPLAINED_FAILURES:]
     return state._replace(failures=(*map(explained, first), *others))
@@ -199,7 +274,8 @@ def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
     People paste selected lines, so the log covers no time range in which silence would mean anything."""
     records = [record._replace(number=0) for record in pasted_records(text, clues("history"), now)]
     timed_events = (event for event in read_events(ORIGIN, records, 0, history=True) if event.time)
-    return NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
+    log = NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
+    return with_action_logs(log, (action for _, action in _action_logs(text, now)))
 
 
 def pasted_records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
@@ -230,7 +306,7 @@ def _from_json(line: str) -> str:
 
 
 _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
-LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS),)
+LOG_READERS = (Reader("log lines", _FIRST_LINE, f"-- |{SERVICE_STAMP}", read_log_lines, _COMMANDS),)
 STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
 """The reader for the lines that the others leave over."""
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from hadoctor.collect.probe.file_history import diff_with_copy, stored_cibs
 from hadoctor.collect.probe.packets import send
+from hadoctor.collect.probe.service_tasks import SERVICE_TASKS, read_failed_actions
 from hadoctor.collect.probe.system import (
     ProcessList,
     System,
@@ -107,7 +108,9 @@ class Node:
 
     def task(self, name: str, arguments: list[Any]) -> Any:
         """Runs one of `TASKS` by its name, and masks the secrets in its result."""
-        tasks: dict[str, Callable[..., Any]] = {task.__name__: task for task in TASKS}
+        tasks: dict[str, Callable[..., Any]] = {
+            task.__name__: task for task in (*TASKS, *SERVICE_TASKS)
+        }
         with self._running():
             result = tasks[name](self.system, *arguments)
         if tasks[name] is file_excerpts:
@@ -118,6 +121,13 @@ class Node:
             # Older versions of the CIB may have passwords that the latest ones no longer have.
             earlier = Masks(cib.text for cib in result)
             return [cib._replace(text=self._masks.text(earlier.text(cib.text))) for cib in result]
+        if tasks[name] is read_failed_actions:
+            return [
+                log._replace(
+                    lines=[line._replace(text=self._masks.line(line.text)) for line in log.lines]
+                )
+                for log in result
+            ]
         if isinstance(result, OldLogs):
             scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in result.scans)
             return result._replace(scans=tuple(scans))

@@ -35,7 +35,8 @@ from hadoctor.diagnosis.history.resources.evidence import (
 from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, LoggedOperation
 from hadoctor.diagnosis.history.resources.steps import find_threshold_ban, steps_of_chain
 from hadoctor.facts.logs.catalogue import explain_message
-from hadoctor.facts.logs.events import quotable
+from hadoctor.facts.logs.events import quotable, quote_line
+from hadoctor.facts.logs.failures import correction_of
 from hadoctor.phrase import listed, quoted
 
 _MANUAL_CHANGES = (
@@ -177,9 +178,10 @@ def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
 
 
 def _failure_with_reason(operation: LoggedOperation) -> str:
-    return steps.describe_failure(operation) + (
-        f': "{quotable(operation.reason, 120)}"' if operation.reason else ""
-    )
+    text, reason = steps.describe_failure(operation), operation.best_reason
+    if operation.stopped_by_hand:
+        return f"{text}: someone had stopped it outside the cluster, and it did not crash"
+    return f"{text}: {quote_line(quotable(reason))}" if reason else text
 
 
 def _later_failure_clause(chain: CausalChain) -> str:
@@ -336,9 +338,13 @@ class Adviser:
         """Yields what the logs cannot show about the trigger of a chain."""
         root = chain.root
         if isinstance(root, LoggedOperation):
-            agent_message = root.reason or self.failure_evidence.agent_error(root)
+            agent_message = root.reason or root.logged or self.failure_evidence.agent_error(root)
             if any(clue.cause_text for clue in self.failure_evidence.host_clues(root)):
                 yield "only the timing links the failure to what happened just before it"
+            elif root.stopped_by_hand:
+                yield f"who stopped '{root.resource}': no sudo line matches it"
+            elif root.logged and root.logged.get("by_service"):
+                pass
             elif root.failure == TIMED_OUT:
                 yield f"why '{root.resource}' did not answer"
             elif root.failure == NOT_RUNNING:
@@ -360,7 +366,14 @@ class Adviser:
 
     def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
         agent_message = self.failure_evidence.agent_error(failure)
-        texts = filter(None, (failure.reason, agent_message and agent_message.get("text")))
+        logged = failure.logged
+        own_error = logged.get("logged") if logged and logged.get("by_service") else ""
+        said = (
+            failure.reason,
+            logged and logged.get("logged"),
+            agent_message and agent_message.get("text"),
+        )
+        texts = [own_error] if own_error else filter(None, said)
         explanation = next(
             filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
             None,
@@ -372,8 +385,12 @@ class Adviser:
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.host_clues(failure)
         ):
             yield f"find out what used the memory of {failure.node}: journalctl -k | grep -A 40 oom-killer"
-        elif any(clue.cause_text for clue in self.failure_evidence.host_clues(failure)):
+        elif failure.stopped_by_hand or any(
+            clue.by_person for clue in self.failure_evidence.host_clues(failure)
+        ):
             yield f"put '{failure.resource}' into maintenance before you stop or change it by hand"
+        elif logged and own_error:
+            yield correction_of(own_error, logged.get("ending"), failure.node)
         elif failure.failure == TIMED_OUT and failure.task != "monitor":
             limit = f" (now {failure.timeout:g} s)" if failure.timeout else ""
             warning = "; a failed stop gets the node fenced" if failure.task == "stop" else ""

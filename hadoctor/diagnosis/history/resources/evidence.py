@@ -41,6 +41,7 @@ class HostClue(NamedTuple):
     cause_text: str
     """The words that follow "probably because". Empty unless the clue shows what brought the service
     down."""
+    by_person: bool = False
 
 
 class FailureEvidence:
@@ -80,17 +81,20 @@ class FailureEvidence:
         end = bisect_right(self._commands, failure.end_time, key=lambda command: command.time)
         command = last_command(self._commands[begin:end], Effect.STOPS_SERVICE, failure.node)
         clues = (
-            [HostClue(command.step(), f"{command.user} ran `{command.text}`")] if command else []
+            [HostClue(command.step(), f"{command.user} ran `{command.text}`", True)]
+            if command
+            else []
         )
         host_events = [
             event
             for event in events_between(self._host_events, first, failure.end_time)
             if event.node == failure.node
         ]
-        return [
-            *clues,
-            *_clues_of_events({event.kind: event for event in host_events}, failure.resource),
-        ]
+        last = {event.kind: event for event in host_events}
+        if (logged := failure.logged) and logged.get("by_service"):
+            # The service has said why its process ended.
+            last.pop("unit-died", None)
+        return [*clues, *_clues_of_events(last, failure.resource)]
 
 
 def _clues_of_events(last: dict[str, NodeEvent], resource: str) -> Iterator[HostClue]:

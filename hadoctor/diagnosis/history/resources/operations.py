@@ -16,7 +16,8 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, merge_events
-from hadoctor.facts.logs.events import NodeLog
+from hadoctor.facts.logs.events import Event, NodeLog
+from hadoctor.facts.logs.failures import STOPPED, UNIT_STATES, telling_reason
 
 TIMED_OUT, NOT_RUNNING = "timed out", "not running"
 _TASKS = ("start", "stop", "monitor", "probe", "promote", "demote", "migrate_to", "migrate_from")
@@ -73,6 +74,34 @@ class LoggedOperation:
     @property
     def succeeded(self) -> bool:
         return self.ended is not None and not self.failure
+
+    @property
+    def logged(self) -> NodeEvent | None:
+        """Returns the line that says best why it failed. `events.with_action_logs` describes its values."""
+        for event in self.events:
+            if text := event.get("logged"):
+                when = event.time - float(event.get("logged_before") or 0)
+                values = event.event.values
+                return NodeEvent(self.node, Event("logged", when, text, event.get("log"), values))
+        return None
+
+    @property
+    def stopped_by_hand(self) -> bool:
+        """Returns whether a monitor failed because the service had been stopped outside the cluster."""
+        return any(event.get("ending") == STOPPED for event in self.events)
+
+    @property
+    def best_reason(self) -> str:
+        """Returns the service's own error, or else the exit reason, or else what the agent logged."""
+        logged = self.logged
+        if self.stopped_by_hand:
+            return ""
+        if logged and logged.get("by_service"):
+            return logged.get("logged")
+        # For a resource that was found not running, the agent's log message only says how it noticed that.
+        return telling_reason(self.reason) or (
+            logged.get("logged") if logged and self.failure != NOT_RUNNING else ""
+        )
 
     @property
     def evidence(self) -> NodeEvent:
@@ -286,7 +315,7 @@ def _add_event(operation: LoggedOperation, event: NodeEvent) -> None:
     if operation.failure and (timeout or "time" in operation.failure):
         operation.failure, operation.timeout = TIMED_OUT, timeout or operation.timeout
     # For a systemd resource the exit reason is only the state of its unit, such as "failed".
-    elif not operation.reason and event.get("reason") != "failed":
+    elif not operation.reason and event.get("reason") not in UNIT_STATES:
         operation.reason = event.get("reason")
 
 

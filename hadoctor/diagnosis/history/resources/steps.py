@@ -136,16 +136,27 @@ def _failure_steps(
     """Yields the step for a failed operation, after those for what happened on its node just before."""
     yield from (clue.step for clue in evidence.host_clues(operation))
     text, lines = describe_failure(operation, where=False), [operation.evidence.line]
-    agent_message = evidence.agent_error(operation)
+    logged, agent_message = operation.logged, evidence.agent_error(operation)
+    if logged and logged.get("by_service"):
+        said = f'the service logged "{logged.get("logged")}"'
+        by_hand = f"'{operation.resource}' was stopped outside the cluster"
+        yield logged.step(by_hand if operation.stopped_by_hand else said, decisive=decisive)
     # 1000000 is Pacemaker's INFINITY, which is no real count.
     if operation.fail_count.isdigit() and 1 < int(operation.fail_count) < 1000000:
         text += f" (fail count {operation.fail_count})"
     # For a resource that was found not running, the agent's log message only says how it noticed that.
-    if reason := operation.reason or (
-        agent_message and operation.failure != NOT_RUNNING and agent_message.get("text")
-    ):
+    if logged:
+        reason = operation.reason if logged.get("by_service") else operation.best_reason
+    else:
+        is_telling = agent_message and operation.failure != NOT_RUNNING
+        reason = operation.reason or (
+            agent_message.get("text") if agent_message and is_telling else ""
+        )
+    if reason:
         text += f'; the agent said "{reason}"'
-    if agent_message:
+    if logged and not logged.get("by_service"):
+        lines.append(logged.line)
+    elif agent_message and not logged:
         lines.append(agent_message.line)
     yield Step(operation.end_time, operation.node, "failed", text, tuple(lines), decisive)
 

@@ -1,0 +1,102 @@
+"""# RUN430 service-down
+
+A service is down, although Pacemaker still shows it as running.
+
+## Why
+
+Pacemaker notices a failure only at the next monitor, and never without one. Until then its status says "Started", while
+clients get no answer. hadoctor looks at the unit and the processes themselves, and reads why they ended.
+
+## When to ignore it
+
+If the next monitor is only seconds away. To work on a service by hand, put its resource into maintenance first.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "shop", "agent": "systemd:shop", "role": "Started", "nodes": ["node1"]}]},
+ "RunningServices": {"services": [{"resource": "shop", "unit": "shop.service", "unit_state": "failed"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "shop", "agent": "systemd:shop", "role": "Started", "nodes": ["node1"]}]},
+ "RunningServices": {"services": [{"resource": "shop", "unit": "shop.service", "unit_state": "active"}]}}
+```
+
+## Sources
+
+* Pacemaker Explained: Monitoring Resources for Failure
+* systemctl(1): unit states
+"""
+
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.events import quote_line
+from hadoctor.facts.logs.failures import STOPPED
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import RunningService, RunningServices
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.timing import recurring_monitors
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.source import Span
+from hadoctor.thing import resources
+
+
+@rule(
+    "RUN430",
+    severity=Severity.ERROR,
+    since="0.3",
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
+def service_down(
+    running: RunningServices, cluster: ClusterState, pacemaker: Pacemaker | Unknown
+) -> Findings:
+    # If anything has moved while the probes ran, the processes may be of another moment than the status.
+    for service in () if cluster.at_work else running.services:
+        if not (service.is_down or service.frozen):
+            continue
+        name, (state, at) = service.resource, _state(service)
+        message = f"'{name}' is down, although Pacemaker shows it as running: {state}"
+        if service.ending == STOPPED:
+            message += "; someone stopped it outside the cluster"
+        elif service.logged:
+            message += f"; it logged {quote_line(service.logged[0])}"
+        resource = None if isinstance(pacemaker, Unknown) else pacemaker.resources.get(name)
+        is_unwatched = (
+            isinstance(pacemaker, Pacemaker)
+            and resource
+            and not recurring_monitors(pacemaker, resource)
+        )
+        last_lines = Note(evidence(service.log, " | ".join(service.logged)), "its last messages")
+        yield Finding(
+            message,
+            at=at,
+            notes=(last_lines,) if service.logged else (),
+            why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
+            if is_unwatched
+            else "clients get no answer until the next monitor notices it",
+            fix=guided(
+                sh(
+                    "let the cluster check and recover it now: crm_resource --refresh --resource={}",
+                    name,
+                )
+            ),
+            about=resources(name),
+        )
+
+
+def _state(service: RunningService) -> tuple[str, Span]:
+    if service.frozen:
+        return "its processes are suspended (SIGSTOP)", evidence("ps -e -o stat,comm", "T")
+    if service.unit_state in ("", "active"):
+        program = service.programs[0]
+        return f"no {program} process exists", evidence("ps -e", f"no {program}")
+    states = {"failed": "has failed", "inactive": "is inactive", "auto-restart": "keeps failing"}
+    at = evidence(sh("systemctl status -- {}", service.unit), service.unit_state)
+    return f"{service.unit} {states[service.unit_state]}", at

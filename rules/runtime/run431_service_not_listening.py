@@ -1,0 +1,111 @@
+"""# RUN431 service-not-listening
+
+A service runs, but does not listen where its clients connect.
+
+## Why
+
+Most monitors look at the process, or ask on localhost. They succeed although the service has no socket, or is bound to
+the node's own address instead of the floating IP.
+
+A service that listens only on loopback or on a unix socket is reported as info, as a proxy may forward to it.
+
+## When to ignore it
+
+If a program outside the cluster, or a NAT rule, forwards from the floating IP to the service.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "db", "agent": "ocf:heartbeat:mysql", "role": "Started", "nodes": ["node1"]}]},
+ "RunningServices": {"services": [{"resource": "db", "is_server": true, "processes": 1, "age": 60,
+   "addresses": ["10.0.0.100"], "listeners": [{"protocol": "tcp", "address": "10.0.0.1", "port": 3306}]}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "db", "agent": "ocf:heartbeat:mysql", "role": "Started", "nodes": ["node1"]}]},
+ "RunningServices": {"services": [{"resource": "db", "is_server": true, "processes": 1, "age": 60,
+   "addresses": ["10.0.0.100"], "listeners": [{"protocol": "tcp", "address": "0.0.0.0", "port": 3306}]}]}}
+```
+
+## Sources
+
+* ip(7): a socket that is bound to one address gets no packets for another
+"""
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import RunningService, RunningServices
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.address import Literal, parse
+from hadoctor.phrase import listed
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
+
+START_SECONDS = 20.0
+"""A service may take this long to open its sockets."""
+
+
+@rule(
+    "RUN431",
+    severity=Severity.ERROR,
+    since="0.3",
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+    noted=True,
+)
+def service_not_listening(running: RunningServices, cluster: ClusterState) -> Findings:
+    services = () if cluster.at_work else running.services
+    for service in services:
+        is_starting = service.processes and service.age < START_SECONDS and not service.listeners
+        is_seen = service.processes or service.in_kernel
+        if (
+            service.is_down
+            or is_starting
+            or not is_seen
+            or service.unit_state not in ("", "active")
+        ):
+            continue
+        if service.is_server and not service.listeners:
+            yield Finding(
+                f"'{service.resource}' runs, but does not listen on any port or socket",
+                at=evidence("ss -lntup", "nothing"),
+                why="clients get no answer, although the monitor may succeed",
+                fix=guided(
+                    "read the log of the service, and check the addresses in its configuration"
+                ),
+                about=resources(service.resource),
+            )
+        elif service.addresses and not any(
+            _answers(other, service.addresses) for other in services
+        ):
+            yield from _bound_elsewhere(service)
+
+
+def _answers(service: RunningService, addresses: tuple[str, ...]) -> bool:
+    """Returns whether a service listens at one of these addresses, or is down for another reason."""
+    ports = (
+        service.ports_at(address, protocol) for address in addresses for protocol in ("tcp", "udp")
+    )
+    return any(ports) or (service.is_down and not set(addresses).isdisjoint(service.addresses))
+
+
+def _bound_elsewhere(service: RunningService) -> Findings:
+    bound = [listener for listener in service.listeners if listener.protocol == "tcp"]
+    literals = [parse(listener.address.removeprefix("::ffff:")) for listener in bound]
+    is_local = all(isinstance(literal, Literal) and literal.loopback for literal in literals)
+    places = [f"{listener.address} port {listener.port}" for listener in bound]
+    if places:
+        yield Finding(
+            f"'{service.resource}' listens only on {listed(places, 3)},"
+            f" not on its floating IP {listed(service.addresses, 3)}",
+            at=evidence("ss -lntp", ", ".join(places)),
+            why="clients that connect to the floating IP are refused, although the monitor succeeds",
+            fix=guided(
+                "in the configuration of the service, bind the floating IP or all addresses"
+            ),
+            severity=Severity.INFO if is_local else Severity.WARNING,
+            about=resources(service.resource),
+        )

@@ -1,0 +1,89 @@
+"""# RUN432 service-port-blocked
+
+The firewall lets no client reach a service of the cluster.
+
+## Why
+
+Monitors ask on the node itself, where the firewall does not apply. So the cluster looks healthy, while nobody can
+connect.
+
+A port that is open to any source is not reported, and neither is a database behind a web server on the same floating IP.
+
+## When to ignore it
+
+If only programs on the same node use the service.
+
+## Bad
+
+```corosync two-nodes
+```
+```facts
+{"RunningServices": {"services": [{"resource": "web", "is_server": true, "addresses": ["10.0.0.100"],
+  "listeners": [{"protocol": "tcp", "address": "0.0.0.0", "port": 80}]}]}}
+```
+```iptables
+*filter
+:INPUT DROP [0:0]
+-A INPUT -p udp -m udp --dport 5405 -j ACCEPT
+COMMIT
+```
+
+## Good
+
+```corosync two-nodes
+```
+```facts
+{"RunningServices": {"services": [{"resource": "web", "is_server": true, "addresses": ["10.0.0.100"],
+  "listeners": [{"protocol": "tcp", "address": "0.0.0.0", "port": 80}]}]}}
+```
+```iptables
+*filter
+:INPUT DROP [0:0]
+-A INPUT -p udp -m udp --dport 5405 -j ACCEPT
+-A INPUT -s 192.168.7.0/24 -p tcp -m tcp --dport 80 -j ACCEPT
+COMMIT
+```
+
+## Sources
+
+* nft(8), iptables(8)
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.firewall import FirewallContext, RunningServices, nodelist_addresses
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.corosync import Corosync
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import port, resources
+
+
+@rule(
+    "RUN432",
+    severity=Severity.ERROR,
+    since="0.3",
+    layer="firewall",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
+def service_port_blocked(
+    running: RunningServices, crossing: FirewallContext, interfaces: Interfaces, corosync: Corosync
+) -> Findings:
+    peers = nodelist_addresses(
+        corosync, {} if isinstance(crossing.host, Unknown) else crossing.host.names
+    )
+    for service, closed in running.closed_ports(crossing.rules, interfaces, peers):
+        clients = "everyone but the other nodes" if closed.open_to_peers else "all clients"
+        yield Finding(
+            f"the firewall blocks tcp/{closed.port} of '{service.resource}' for {clients}",
+            at=evidence(closed.rule.place, closed.rule.text),
+            why=f"clients get no answer from {closed.address}, although the monitor succeeds",
+            fix=guided(
+                "remove that rule, or accept the clients before it"
+                if closed.by_number
+                else f"accept tcp/{closed.port} from the clients, on every node"
+            ),
+            severity=Severity.WARNING if closed.open_to_peers else None,
+            about=(*resources(service.resource), port("tcp", closed.port)),
+        )
