@@ -39,6 +39,7 @@ from hadoctor.collect.probe.host import PACKAGE_LOGS
 from hadoctor.collect.probe.node import all_probes, troubled
 from hadoctor.collect.probe.pacemaker import is_starting
 from hadoctor.collect.probe.query import parse_xml_output
+from hadoctor.collect.probe.systemd import explain_services
 from hadoctor.collect.snapshots import BundleOrigin, Member, Snapshots, make_member
 from hadoctor.diagnosis.history.resources.changes import configuration_changes
 from hadoctor.diagnosis.run import absent_nodes, find_unrelated_pair
@@ -57,7 +58,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership, Quorate
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.services import Services, Stack
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -253,6 +254,7 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
             if clustered or pacemaker_used
             else NOT_COLLECTED
         )
+    facts[Services] = call_or_unknown(lambda: explain_services(world, facts))
     node_snapshot = NodeSnapshot(
         node.name, node.taken, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
     )

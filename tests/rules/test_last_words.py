@@ -1,8 +1,9 @@
 """On a node, a message that names a cause only counts while the daemon is down."""
 
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.running import QdeviceState
+from hadoctor.facts.node.services import Blocker, Process, Service, Services, Stack
 
-from .test_runtime import WHOLE, found
+from .test_runtime import RUNNING, WHOLE, found
 
 LINES = ("emerg: Shutting down: stonith-watchdog-timeout (5) too short (must be >5000ms)", "bye")
 
@@ -25,3 +26,18 @@ def test_the_headline_quotes_an_error_in_any_wording():
     unit = Service("pacemaker", enabled=True, active="failed", last_lines=lines)
     (down,) = found(Stack((Process("corosync", 7),)), Services((unit,)))
     assert down.finding.message.endswith('; it logged "the moon is full"')
+
+
+def test_a_daemon_that_runs_but_does_not_work_is_quoted_too():
+    unit = Service("corosync-qdevice", active="active", last_lines=("cannot reach the moon",))
+    (lost,) = found(QdeviceState("Net", "Connect failed", "q:5403"), RUNNING, Services((unit,)))
+    assert lost.finding.message.endswith('; it logged "cannot reach the moon"')
+
+
+def test_a_queued_start_is_not_answered_with_another_start():
+    awaited = (Blocker("network-online.target", "start"), Blocker("wait.service", "start"))
+    unit = Service("corosync", True, active="inactive", queued=True, blockers=awaited)
+    (down,) = found(Stack(), Services((unit,)))
+    assert "waits for wait.service (through network-online.target)" in down.finding.message
+    assert down.finding.fix.title.endswith("systemctl status wait.service")
+    assert unit.is_blocked({"corosync.service", "pacemaker.service"})

@@ -180,13 +180,13 @@ class BundleWorld(DirectWorld):
 
     def _last_run(self, *arguments: Any) -> LogExcerpt | Unknown:
         """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which on a
-        bundle only `systemd._last_lines` calls.
+        bundle only `systemd._journal` calls.
 
         A journal in text form has no invocation IDs, so the lines are selected by the ID of the main
         process."""
-        # The arguments of `read_journal` end with `matches`, `max_lines` and `clues`. The only match is
-        # `_SYSTEMD_INVOCATION_ID=…`.
-        *_, (match,), max_lines, _ = arguments
+        # The arguments of `read_journal` end with `matches`, `max_lines` and `clues`. For a unit, the
+        # first match is `_SYSTEMD_INVOCATION_ID=…`.
+        *_, (match, *_), max_lines, _ = arguments
         node, pid = self._node, self.units.main_pid(match.partition("=")[2])
         if not pid or not node.journal:
             return NOT_COLLECTED

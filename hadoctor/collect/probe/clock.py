@@ -6,14 +6,21 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.gather import Probe, Recorded, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, expecting, optional
 from hadoctor.collect.probe.identity import CONTAINERS, virtualization
 from hadoctor.collect.probe.query import field_value, run_checked, running_programs
-from hadoctor.collect.probe.systemd import read_show, show_units, starts_at_boot
+from hadoctor.collect.probe.systemd import (
+    PROPERTIES,
+    explain_unit,
+    read_service,
+    read_show,
+    show_units,
+    starts_at_boot,
+)
 from hadoctor.collect.probe.tasks import file_excerpts
 from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
+from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon, TimeSource
 from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, from_all_distributions
 
 UNITS = {
@@ -37,6 +44,8 @@ def clock(world: World) -> Clock | Unknown:
         world, {PROCESSES[process] for process in processes if process in PROCESSES}
     )
     state = _best_state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
+    if not (isinstance(state, Synchronization) and state.follows and not state.unselected):
+        daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
     platform = virtualization(world)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
     return Clock(
@@ -51,6 +60,18 @@ def clock(world: World) -> Clock | Unknown:
         platform in CONTAINERS,
         platform not in ("none", "") and platform not in CONTAINERS,
     )
+
+
+def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon]) -> TimeDaemon:
+    """Returns a daemon with what systemd says about it, if it runs or should run."""
+    is_missed = (daemon.enabled or daemon.failed) and not any(other.running for other in daemons)
+    if not daemon.unit or not (daemon.running or is_missed):
+        return daemon
+    unit = f"{daemon.unit}.service"
+    shown = show_units(optional(world), [unit], PROPERTIES)
+    if isinstance(shown, Unknown) or unit not in shown:
+        return daemon
+    return daemon._replace(service=explain_unit(world, read_service(daemon.unit, shown[unit])))
 
 
 def _time_daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
@@ -124,6 +145,10 @@ TRACKING = ("chronyc", "-n", "-c", "tracking")
 _REFERENCE, _ADDRESS, _CHRONY_STRATUM, _TIME, _OFFSET = range(5)
 """Positions of the values in the output of `chronyc -c tracking`, as is `_LEAP`."""
 _LEAP = 13
+ALL_SOURCES = "chronyc -N -c sources -a"
+"""Lists the sources by their configured names, also those that do not resolve (since chrony 4.0)."""
+NTP_DATA = Recorded("chronyc -n ntpdata", "Remote address", ("chronyc_ntpdata",))
+ACTIVITY = Recorded("chronyc activity", "sources online")
 _FATAL = "Fatal error : "
 
 
@@ -139,7 +164,38 @@ def chrony_state(world: World) -> Synchronization | Unknown:
     sources = run_checked(world, "chronyc", "-n", "-c", "sources", having=",")
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
-    return state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
+    state = state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
+    return _with_chrony_reasons(world, state) if state.unselected or not state.sources else state
+
+
+def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronization:
+    """Asks chronyd why it has selected no source. Only root gets all answers, and none is essential."""
+    for kind in Missing:
+        world = expecting(world, kind)
+
+    def ask(line: str) -> str:
+        result = run_checked(world, *line.split())
+        return "" if isinstance(result, Unknown) else result.out
+
+    if not state.sources:
+        names = (source.address for source in read_sources(ask(ALL_SOURCES)))
+        return state._replace(unresolved=tuple(dict.fromkeys(names)))
+    reports = {
+        field_value(report, "Remote address").partition(" ")[0]: report
+        for report in ask(NTP_DATA.line).split("\n\n")
+    }
+    sources = []
+    for source in state.unselected:
+        report = reports.get(source.address, "")
+        seconds = re.match(r"\d{1,9}\.\d+", field_value(report, "Root dispersion"))
+        sources.append(
+            source._replace(
+                synchronized=field_value(report, "Leap status") != "Not synchronised",
+                dispersion=float(seconds[0]) if seconds else 0.0,
+            )
+        )
+    offline = re.search(r"(?m)^0 sources online\n[1-9]\d* sources offline", ask(ACTIVITY.line))
+    return state._replace(unselected=tuple(sources), offline=bool(offline))
 
 
 def chrony_config_error(world: World) -> str:
@@ -191,11 +247,8 @@ def _tracking_state(fields: list[str]) -> Synchronization | Unknown:
     )
 
 
-def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
-    """Returns the address of each source, and whether it answered one of the last eight requests.
-
-    `output` is from `chronyc -c sources`, or from `chronyc sources` if `plain` is set.
-    """
+def read_sources(output: str, *, plain: bool = False) -> list[TimeSource]:
+    """Reads the output of `chronyc -c sources`, or of `chronyc sources` if `plain` is set."""
     sources = []
     for line in output.splitlines():
         # The plain form has nothing between the characters for the mode and the state: `^*`.
@@ -203,7 +256,7 @@ def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
         # The fields are mode (`^` server, `=` peer, `#` reference clock), state, address, stratum, poll,
         # reach and the time of the last sample.
         if len(fields) >= 7 and fields[0] in ("^", "=", "#"):
-            sources.append((fields[2], fields[5] not in ("0", "")))
+            sources.append(TimeSource(fields[2], fields[5] not in ("0", ""), fields[1]))
     return sources
 
 
@@ -247,8 +300,8 @@ def read_ntp_variables(output: str) -> Synchronization | Unknown:
     )
 
 
-def read_ntp_peers(output: str) -> list[tuple[str, bool]]:
-    """Returns the address of each source in the output of `ntpq -p`, and whether it is reachable.
+def read_ntp_peers(output: str) -> list[TimeSource]:
+    """Returns the sources in the output of `ntpq -p`.
 
     The columns below the line of `=` are remote, refid, st, t, when, poll and reach (octal). The line of a
     pool is not a source."""
@@ -257,7 +310,7 @@ def read_ntp_peers(output: str) -> list[tuple[str, bool]]:
     for line in body.splitlines():
         words = line[1:].split()
         if len(words) >= 7 and words[1] != ".POOL.":
-            sources.append((words[0], words[6] not in ("0", "000")))
+            sources.append(TimeSource(words[0], words[6] not in ("0", "000"), line[0].strip()))
     return sources
 
 
@@ -376,6 +429,9 @@ READS = (
         ("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?"),
         plain=True,
     ),
+    ALL_SOURCES,
+    NTP_DATA,
+    ACTIVITY,
     "chronyd -p",
     " ".join(NTPQ_VARIABLES),
     "ntpq -n -p",

@@ -76,6 +76,7 @@ def ask(
     facts = {**gathered.facts, Gaps: _collect_gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: recheck_state(world, state, before))
+    facts[Services] = _explained_services(world, facts)
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
     node = mask_messages(NodeSnapshot(_host_name(world), world.now(), by_name, facts))
@@ -83,6 +84,19 @@ def ask(
     if trouble or (isinstance(cib, NodeText) and has_hidden_setting(cib.data)):
         node = _with_changes(world, node, trouble=trouble)
     return ProbedNode(node, dict(gathered.seconds))
+
+
+def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
+    """Returns the services with the reasons why daemons are not up; without them if that takes too long."""
+    from hadoctor.collect.probe.systemd import explain_services
+
+    probe = Probe(
+        Services,
+        "reasons",
+        partial(WatchedWorld(world).fact, partial(explain_services, facts=facts)),
+    )
+    explained = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
+    return facts[Services] if isinstance(explained, Unknown) else explained
 
 
 def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:

@@ -3,24 +3,37 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from hadoctor.collect.probe.configuration import CIB_PATH, decode_lines
-from hadoctor.collect.probe.gather import Probe, expecting, note_failure, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, expecting, note_failure, optional
 from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.tasks import LogExcerpt, possible_units, read_journal
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.logs.events import CONTEXT_LINES, MAX_KEPT_LENGTH, error_lines, quotable
+from hadoctor.facts.logs.events import (
+    CONTEXT_LINES,
+    MAX_KEPT_LENGTH,
+    error_lines,
+    explain_message,
+    quotable,
+)
+from hadoctor.facts.logs.records import Record
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.gaps import timed_out
+from hadoctor.facts.node.running import QdeviceState, RunningMap
 from hadoctor.facts.node.services import (
     UNIT_TYPES,
+    Blocker,
     Override,
     Restarting,
     Restarts,
     Service,
     Services,
+    Stack,
     UnitFiles,
 )
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, UNITS_BY_AGENT
@@ -69,7 +82,11 @@ def read_show(output: str) -> list[dict[str, str]]:
     blocks = []
     for block in output.split("\n\n"):
         pairs = (line.partition("=") for line in block.splitlines())
-        values = {name: value for name, equals, value in pairs if equals}
+        values: dict[str, str] = {}
+        for name, value in ((name, value) for name, equals, value in pairs if equals):
+            # A setting such as ExecStartPre has a line for each of its commands.
+            repeated = name in values and name.startswith("ExecStartP")
+            values[name] = f"{values[name]}\t{value}" if repeated else value
         if values:
             blocks.append(values)
     return blocks
@@ -116,11 +133,7 @@ def services(world: World) -> Services | Unknown:
         return shown
     world = optional(world)
     states = [
-        add_failure_reasons(
-            world,
-            read_service(unit.removesuffix(".service"), values),
-            values.get("Requires", "").split(),
-        )
+        with_overrides(world, read_service(unit.removesuffix(".service"), values))
         for unit, values in shown.items()
     ]
     return Services(
@@ -216,41 +229,17 @@ def _sysv_services(world: World) -> Services | Unknown:
     return Services(tuple(states), systemd=False)
 
 
-# What may keep a daemon of the cluster from starting: its drop-ins, the units that it requires, and
-# what it logged last.
-
 DAEMONS = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
-EXITED_RESULTS = ("exit-code", "start-limit-hit", "protocol", "timeout")
-"""The results of a unit whose daemon may have logged why it failed. A daemon that was killed has not."""
-LOADER_EXIT_CODE = 127
-"""The exit code of a program that lacks a library."""
-VERSION_COMMANDS = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
-JOURNAL_LINES_MAX = 200
-"""Maximum number of lines to read from the journal. Pacemaker logs dozens while it shuts down after an
-error."""
-LAST_LINES_SECONDS = 5.0
-"""A daemon logs why it gives up within this time before its last line."""
 _SETTING = re.compile(r"\s*([A-Z]\w*)\s*=\s*(.*)")
 _PRIVATE_SETTINGS = ("Environment=", "SetCredential", "StandardInput", "Exec")
 """Settings with free text, which may hold a password."""
 
 
-def add_failure_reasons(world: World, service: Service, requires: list[str]) -> Service:
-    """Returns a daemon's service with its overrides and, if it is not running, with the possible
-    reasons."""
+def with_overrides(world: World, service: Service) -> Service:
+    """Returns a daemon's service with the settings of its drop-ins."""
     if service.name not in DAEMONS:
         return service
-    service = service._replace(overrides=tuple(_overrides(world, service)))
-    if service.gave_up or (service.active != "active" and service.result in EXITED_RESULTS):
-        return service._replace(
-            last_lines=_last_lines(world, service), loader_error=_loader_error(world, service)
-        )
-    if service.active == "inactive" and service.drop_ins:
-        return service._replace(
-            failed_requirements=_failed_units(world, requires),
-            unmet_condition=_has_unmet_condition(world, service),
-        )
-    return service
+    return service._replace(overrides=tuple(_overrides(world, service)))
 
 
 def _overrides(world: World, service: Service) -> Iterator[Override]:
@@ -266,16 +255,183 @@ def _overrides(world: World, service: Service) -> Iterator[Override]:
                 yield Override(path, f"{setting[1]}={value}"[:MAX_KEPT_LENGTH])
 
 
-def _properties(world: World, service: Service, *names: str) -> dict[str, str]:
+# Asks systemd why a unit is not up, and follows the answer to its end: how its process ended, which
+# condition was not met, which unit it waits for or requires, and what each of them logged last.
+
+LOADER_EXIT_CODE = 127
+"""The exit code of a program that lacks a library."""
+VERSION_COMMANDS = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
+JOURNAL_LINES_MAX = 200
+"""Maximum number of lines to read from the journal. Pacemaker logs dozens while it shuts down after an
+error."""
+LAST_LINES_SECONDS = 5.0
+"""A daemon logs why it gives up within this time before its last line."""
+RUNNING_SECONDS = 120.0
+"""The same for a daemon that still runs, and tries again from time to time."""
+CHAIN_MAX, UNITS_PER_STEP_MAX = 6, 100
+"""How many dependencies in a row are followed, and how many units are examined at each step."""
+REQUIREMENTS = ("Requires", "Requisite", "BindsTo")
+DETAILS = (
+    *"ActiveState SubState Result Job FreezerState InvocationID ExecMainPID ExecMainCode".split(),
+    *"ExecMainStatus ExecStartPre ExecStartPost ConditionResult ConditionTimestamp".split(),
+    *"AssertResult AssertTimestamp After Before".split(),
+    *REQUIREMENTS,
+)
+LIST_JOBS = Recorded(
+    "systemctl list-jobs --no-legend --no-pager --full", "", ("systemctl_list-jobs",)
+)
+STATUS = "systemctl status --no-pager --full --lines=0".split()
+UNMET_SETTING = re.compile(r"\b((?:Condition|Assert)\w+=\S{0,200}) was not met")
+SIGNALS = dict(
+    enumerate("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(), 1)
+) | {24: "XCPU", 25: "XFSZ", 31: "SYS"}
+"""The names of Linux's signals, by number."""
+_ENDED_BY_SIGNAL = ("2", "3")
+"""The values of ExecMainCode for CLD_KILLED and CLD_DUMPED."""
+_FAILED_COMMAND = re.compile(
+    r"path=(\S+) ;[^\t]* ignore_errors=no ;[^\t]* code=exited ; status=([1-9]\d{0,2})"
+)
+_JOB = re.compile(r"^ *\d+ +(\S+) +([a-z-]+) +(waiting|running) *$", re.M)
+_ROUTINE_LINE = re.compile(
+    r"systemd: (?:Start|Stop|Reload|Finished|Mount(?:ing|ed) |Failed to (?:start|mount)|Dependency"
+    r"|\S+: (?:(?:Main|Control|Mount) process exited|Failed with result|Consumed|Scheduled restart"
+    r"|Start request|Deactivated|Succeeded|Unit (?:process|entered)|Killing process|Found left-over))"
+    r"|systemd: This usually indicates"
+)
+"""Matches what systemd logs about every run of a unit, and its properties tell anyway."""
+
+
+def explain_services(world: World, facts: Mapping[type, Any]) -> Services | Unknown:
+    """Returns the fact `Services` with the reasons for each daemon that is down or does not work. On a
+    healthy node, it makes no query."""
+    known: Services | Unknown = facts[Services]
+    if isinstance(known, Unknown) or not known.systemd:
+        return known
+    suspects = set(_troubled_daemons(facts, known))
+    return known._replace(
+        services=tuple(
+            explain_unit(world, service) if service.name in suspects else service
+            for service in known.services
+        )
+    )
+
+
+def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[str]:
+    for service in known.services:
+        if service.gave_up or service.active in ("failed", "activating", "deactivating"):
+            yield service.name
+    stack, cluster, device = facts.get(Stack), facts.get(ClusterState), facts.get(QdeviceState)
+    if not isinstance(stack, Stack) or not stack.configured:
+        return
+    if stack.corosync is None or timed_out(cmap := facts.get(RunningMap)):
+        yield "corosync"
+        return
+    answers = isinstance(cluster, ClusterState) and bool(cluster.dc)
+    if stack.pacemaker_used and (stack.missing or not answers):
+        yield "pacemaker"
+    if stack.sbd is None and (sbd := known.get("sbd")) and sbd.enabled:
+        yield "sbd"
+    has_device = isinstance(cmap, RunningMap) and "quorum.device.model" in cmap.keys
+    if device.out_of_reach if isinstance(device, QdeviceState) else has_device:
+        yield "corosync-qdevice"
+
+
+def explain_unit(world: World, service: Service) -> Service:
+    """Returns a service with what systemd and its log say about it. These are only details, so a query
+    that fails leaves no gap."""
+    for kind in Missing:
+        world = expecting(world, kind)
     unit = f"{service.name}.service"
-    shown = show_units(world, (unit,), names)
-    return {} if isinstance(shown, Unknown) else shown.get(unit, {})
+    values = _details(world, [unit]).get(unit, {})
+    service = service._replace(frozen=values.get("FreezerState") in ("frozen", "freezing"))
+    if service.active != "inactive" or service.gave_up:
+        service = _with_last_run(world, service, values)
+        service = service._replace(loader_error=_loader_error(world, service))
+    if service.active not in ("inactive", "failed") or service.masked:
+        return service
+    if values.get("Job", "0") not in ("", "0") and (awaited := _awaited_jobs(world, unit)):
+        return service._replace(queued=True, blockers=awaited)
+    # The results are also "no" before the first start, but then there is no timestamp.
+    if any(
+        values.get(f"{check}Result") == "no" and values.get(f"{check}Timestamp")
+        for check in ("Condition", "Assert")
+    ):
+        status = world.run(*STATUS, unit)
+        setting = None if isinstance(status, Unknown) else UNMET_SETTING.search(status.out)
+        return service._replace(unmet_condition=True, unmet_setting=setting[1] if setting else "")
+    blockers = _broken_requirements(world, values) if service.active == "inactive" else ()
+    failed = tuple(step.unit for step in blockers if step.state == "failed")
+    return service._replace(blockers=blockers, failed_requirements=failed)
 
 
-def _has_unmet_condition(world: World, service: Service) -> bool:
-    # ConditionResult is also "no" before the first start, but then there is no timestamp.
-    values = _properties(world, service, "ConditionResult", "ConditionTimestamp")
-    return values.get("ConditionResult") == "no" and bool(values.get("ConditionTimestamp"))
+def _details(world: World, units: Sequence[str]) -> dict[str, dict[str, str]]:
+    """Returns the DETAILS of each unit, or only a LoadState if it is not installed."""
+    shown = show_units(world, units, DETAILS)
+    if isinstance(shown, Unknown):
+        return {}
+    # A bundle records only services, so it does not show that any other unit is missing.
+    absent = {unit: {"LoadState": "not-found"} for unit in units if unit.endswith(".service")}
+    return absent | shown
+
+
+def _unit_names(values: Mapping[str, str], *properties: str) -> list[str]:
+    """Returns the units in these properties. systemctl quotes a name that contains a backslash."""
+    words = (word for name in properties for word in values.get(name, "").split())
+    names = (word.strip('"').replace("\\\\", "\\") for word in words)
+    # systemctl would take the root file system, -.mount, for an option.
+    return [name for name in names if name[:1].isalnum()]
+
+
+def _with_last_run(world: World, service: Service, values: Mapping[str, str]) -> Service:
+    """Returns a service with how its last run ended, and what it logged."""
+    if service.active != "active":
+        commands = f"{values.get('ExecStartPre', '')}\t{values.get('ExecStartPost', '')}"
+        if service.result != "success" and (command := _FAILED_COMMAND.search(commands)):
+            service = service._replace(failed_command=command[1], status=int(command[2]))
+        elif values.get("ExecMainCode") in _ENDED_BY_SIGNAL:
+            service = service._replace(signal=SIGNALS.get(service.status, str(service.status)))
+    invocation = values.get("InvocationID", "")
+    if not invocation.isalnum():
+        return service
+    # The second match is for what systemd logs about the run. Any user could log with that field alone.
+    matches = [f"_SYSTEMD_INVOCATION_ID={invocation}", f"_UID=0 INVOCATION_ID={invocation}"]
+    records = _journal(world, 0, 0, matches, "")
+    telling = [record for record in records if not _ROUTINE_LINE.match(record.line)]
+    if not records:
+        return service
+    end = records[-1].time
+    if service.result in ("signal", "core-dump", "oom-kill"):
+        # A daemon that is killed logs no reason, and its older lines are about something else.
+        pid = values.get("ExecMainPID", "")
+        kernel = _journal(
+            world, int(end) - 60, int(end) + 5, ["_TRANSPORT=kernel"], f"[{pid}]", f"process {pid} "
+        )
+        service = service._replace(kernel_line=quotable(kernel[-1].line) if kernel else "")
+    elif telling:
+        end = next((line.time for line in telling[::-1] if line.program != "systemd"), end)
+    seconds = RUNNING_SECONDS if service.active == "active" else LAST_LINES_SECONDS
+    last = [record.line for record in telling if record.time >= end - seconds]
+    return service._replace(last_lines=lines_to_quote(last), log_age=max(0.0, world.now() - end))
+
+
+def _journal(
+    world: World, since: int, until: int, matches: list[str], *texts: str
+) -> tuple[Record, ...]:
+    """Returns the last lines that contain one of `texts`. A limit of the period is 0 if there is none."""
+    clues = dict.fromkeys(texts, 0)
+    excerpt = world.on_node(read_journal, since, until, matches, JOURNAL_LINES_MAX, clues)
+    return excerpt.records if isinstance(excerpt, LogExcerpt) else ()
+
+
+def lines_to_quote(last: list[str]) -> tuple[str, ...]:
+    """Returns which of a daemon's last lines to quote: one that names a known cause, and its error messages;
+    otherwise the final lines. Lines that differ only in numbers count as one."""
+    latest = {re.sub(r"\d+", "", line): line for line in last}
+    distinct = list(latest.values())
+    explained = [line for line in distinct if explain_message(line)]
+    errors = list(dict.fromkeys((*explained[-1:], *error_lines(distinct))))[:CONTEXT_LINES]
+    final = [line for line in dict.fromkeys(last[::-1]) if line in distinct][:CONTEXT_LINES]
+    return tuple(map(quotable, errors or final[::-1]))
 
 
 def _loader_error(world: World, service: Service) -> str:
@@ -287,38 +443,69 @@ def _loader_error(world: World, service: Service) -> str:
     return "" if isinstance(result, Unknown) or result.ok else quotable(result.err.strip())
 
 
-def _last_lines(world: World, service: Service) -> tuple[str, ...]:
-    invocation = _properties(world, service, "InvocationID").get("InvocationID")
-    matches = [f"_SYSTEMD_INVOCATION_ID={invocation}"]
-    # The period has no limits (0, 0), and the empty clue selects every line.
-    excerpt = (
-        world.on_node(read_journal, 0, 0, matches, JOURNAL_LINES_MAX, {"": 0})
-        if invocation
-        else None
-    )
-    if not isinstance(excerpt, LogExcerpt) or not excerpt.records:
+def _blocker(world: World, unit: str, state: str, values: dict[str, str]) -> Blocker:
+    """Returns the unit at the end of a chain, with how it ended and what it logged."""
+    service = _with_last_run(world, read_service(unit, values), values)
+    return Blocker(unit, state, service.ending if state == "failed" else "", service.last_lines)
+
+
+def _awaited_jobs(world: World, unit: str) -> tuple[Blocker, ...]:
+    """Returns the shortest chain of jobs from the one that the unit's start waits for to one that runs."""
+    listing = run_checked(world, *LIST_JOBS.line.split())
+    rows = [] if isinstance(listing, Unknown) else _JOB.findall(listing.out)
+    jobs = {name: (kind, state) for name, kind, state in rows}
+    if jobs.get(unit, ("stop", ""))[0] == "stop":
         return ()
-    last = [
-        record.line
-        for record in excerpt.records
-        if record.time >= excerpt.records[-1].time - LAST_LINES_SECONDS
-    ]
-    return lines_to_quote(last)
+    chains: dict[str, tuple[Blocker, ...]] = {unit: ()}
+    names = [unit]
+    for _ in range(CHAIN_MAX + 1):
+        shown, names = _details(world, names[:UNITS_PER_STEP_MAX]), []
+        for name, values in shown.items():
+            kind, state = jobs[name]
+            if state == "running" and name != unit:
+                return (*chains[name][:-1], _blocker(world, name, kind, values))
+            # A start waits for the units before it, and every job for the stop of the units after it.
+            earlier = [] if kind == "stop" else _unit_names(values, "After")
+            later = _unit_names(values, "Before")
+            for other in (name for name in jobs if name not in chains):
+                if other in earlier or (other in later and jobs[other][0] == "stop"):
+                    names.append(other)
+            chains |= {
+                other: (*chains[name], Blocker(other, jobs[other][0]))
+                for other in names
+                if other not in chains
+            }
+    return ()
 
 
-def lines_to_quote(last: list[str]) -> tuple[str, ...]:
-    """Returns which of a daemon's last lines to quote: its error messages if there are any, otherwise the
-    final lines."""
-    chosen = error_lines(last)[:CONTEXT_LINES] or last[-CONTEXT_LINES:]
-    return tuple(map(quotable, chosen))
-
-
-def _failed_units(world: World, requires: list[str]) -> tuple[str, ...]:
-    # systemctl would take the root file system, -.mount, for an option.
-    units = [unit for unit in requires if unit[0].isalnum()]
-    shown = show_units(world, units, ("ActiveState",)) if units else {}
-    states = {} if isinstance(shown, Unknown) else shown
-    return tuple(unit for unit, values in states.items() if values.get("ActiveState") == "failed")
+def _broken_requirements(world: World, values: dict[str, str]) -> tuple[Blocker, ...]:
+    """Returns the shortest chain of required units that ends in one that systemd cannot start."""
+    chains: dict[str, tuple[Blocker, ...]] = {}
+    inactive: list[tuple[tuple[Blocker, ...], dict[str, str]]] = [((), values)]
+    for _ in range(CHAIN_MAX):
+        required = {
+            name: chain
+            for chain, parent in inactive
+            for name in _unit_names(parent, *REQUIREMENTS)
+            if name not in chains
+        }
+        # systemd does not start a Requisite; it has to be active already.
+        requisites = {name for _, parent in inactive for name in _unit_names(parent, "Requisite")}
+        chains |= required
+        inactive = []
+        for name, shown in _details(world, list(required)[:UNITS_PER_STEP_MAX]).items():
+            load, active = shown.get("LoadState", ""), shown.get("ActiveState", "")
+            if active == "active":
+                continue
+            if load in ("masked", "not-found", "bad-setting", "error"):
+                return (*chains[name], Blocker(name, load))
+            if active == "failed":
+                return (*chains[name], _blocker(world, name, active, shown))
+            if active == "inactive" and (name in requisites or name.endswith(".device")):
+                return (*chains[name], Blocker(name, active))
+            if active == "inactive":
+                inactive.append(((*chains[name], Blocker(name, active)), shown))
+    return ()
 
 
 # Units of clustered services: which start at boot, and which run.
@@ -431,6 +618,8 @@ PROBES = (
 
 READS = (
     "systemctl show --no-pager --property=.*",
+    LIST_JOBS,
+    rf"{' '.join(STATUS)} \S+",
     r"/systemd/system/(?:corosync|pacemaker|sbd)[^/]*\.d/.*",
     f"{' '.join(LIST_UNIT_FILES)} -- .*",
     f"{' '.join(LIST_ACTIVE_UNITS)} -- .*",

@@ -15,12 +15,13 @@ from hadoctor.facts.compared import (
     compared,
     varying,
 )
+from hadoctor.facts.node.services import Service
 from hadoctor.model.host_files import BootMount
 
 # The programs that set the clock of this node, and whether the clock is right.
 
 
-@compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING)
+@compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING, service=VARYING)
 class TimeDaemon(NamedTuple):
     """A program that sets the clock. `kind` is chrony, ntp (ntpd of ntp and ntpsec), timesyncd or
     openntpd."""
@@ -37,10 +38,25 @@ class TimeDaemon(NamedTuple):
     """Whether it ended with an error, according to systemd."""
     refuses: str = ""
     """The error in its configuration, if it has failed and reports one."""
+    service: Service | None = None
+    """What systemd and its log say, if it is down or does not synchronise the clock."""
 
     @property
     def label(self) -> str:
         return self.unit or self.kind
+
+
+@varying
+class TimeSource(NamedTuple):
+    address: str
+    answers: bool
+    """Whether it gave a usable answer to one of the last eight requests."""
+    mark: str = ""
+    """The daemon's verdict: `*` selected, `x` disagrees with the others, `~` varies too much …"""
+    synchronized: bool = True
+    """False if it has answered that its own clock is not synchronised."""
+    dispersion: float = 0.0
+    """The error of its own clock in seconds, as it reports it."""
 
 
 @compared("clock", whole=VARYING, synchronized=STATE)
@@ -62,19 +78,25 @@ class Synchronization(NamedTuple):
     """The number of sources that have answered recently."""
     servers: tuple[str, ...] = ()
     """The addresses of its sources; a reference clock has a name instead."""
+    unselected: tuple[TimeSource, ...] = ()
+    """The sources, if the daemon has selected none of them."""
+    unresolved: tuple[str, ...] = ()
+    """The names of the sources without an address, if there is no other source."""
+    offline: bool = False
+    """Whether chronyd has been told not to poll its sources."""
 
     @property
     def follows(self) -> bool:
         """Returns whether the clock follows a source; stratum 16 means that it does not."""
         return self.synchronized and (self.stratum or 0) < 16
 
-    def with_sources(self, sources: list[tuple[str, bool]]) -> Synchronization:
-        """Returns a copy with the time sources. `sources` has the address of each, and whether it
-        answers."""
+    def with_sources(self, sources: list[TimeSource]) -> Synchronization:
+        selected = any(source.mark in ("*", "o") for source in sources)
         return self._replace(
             sources=len(sources),
-            reachable=sum(answers for _, answers in sources),
-            servers=tuple(server for server, _ in sources),
+            reachable=sum(source.answers for source in sources),
+            servers=tuple(source.address for source in sources),
+            unselected=() if selected else tuple(sources),
         )
 
 

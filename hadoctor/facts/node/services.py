@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import STATE, VARYING, Field, Nature, SymptomTopic, compared, varying
+from hadoctor.facts.node.wording import ago, evidence
+from hadoctor.finding import Finding, Note
 
 # The services of a cluster according to the service manager: `systemctl show`, or the links of old
 # init scripts in /etc/rc?.d.
@@ -19,6 +22,43 @@ class Override(NamedTuple):
     path: str
     line: str
     """The line, such as `LimitNOFILE=12`. A value that may hold a secret is left out."""
+
+
+@varying
+class Blocker(NamedTuple):
+    """A unit that keeps another one from starting."""
+
+    unit: str
+    state: str
+    """failed, masked, not-found, bad-setting or inactive; for a queued job, its type: start, stop …"""
+    ending: str = ""
+    """How it ended, if it has failed: see `Service.ending`."""
+    last_lines: tuple[str, ...] = ()
+
+
+SYSTEMD_EXIT_CODES = {
+    200: "its working directory does not exist",
+    203: "systemd cannot execute its program",
+    205: "systemd cannot set its resource limits",
+    209: "systemd cannot open its standard output",
+    214: "systemd cannot set its scheduling policy",
+    216: "its group does not exist",
+    217: "its user does not exist",
+    219: "systemd cannot set up its control group",
+    226: "systemd cannot set up its namespaces, e.g. for PrivateTmp or ReadWritePaths",
+    233: "systemd cannot create its runtime directory",
+}
+"""The exit codes that systemd itself assigns, from systemd.exec(5)."""
+RESULTS = {
+    "oom-kill": "the kernel killed it because memory ran out",
+    "timeout": "it did not start or stop in time",
+    "watchdog": "it stopped answering systemd's watchdog",
+    "protocol": "it exited before it was ready",
+    "resources": "systemd could not set up its process",
+}
+"""What the results of a unit mean, from systemd.exec(5)."""
+_CRASH_SIGNALS = ("ILL", "TRAP", "ABRT", "BUS", "FPE", "SEGV")
+_LIMIT_SIGNALS = {"XCPU": "LimitCPU", "XFSZ": "LimitFSIZE", "SYS": "SystemCallFilter"}
 
 
 def _format_limit(value: float | None) -> str:
@@ -87,13 +127,83 @@ class Service(NamedTuple):
     """Whether systemd found errors in its files, and so cannot start it."""
     overrides: tuple[Override, ...] = ()
     last_lines: tuple[str, ...] = ()
-    """What its processes logged last, if it has failed."""
+    """What its processes logged last, if it has failed or does not work."""
     loader_error: str = ""
     """Why its program cannot be loaded, such as a missing library."""
     unmet_condition: bool = False
     """Whether systemd skipped its last start because of a `Condition…` setting."""
     failed_requirements: tuple[str, ...] = ()
-    """The units that it requires and that have failed, if it is inactive."""
+    """The failed unit in `blockers`. Facts saved by hadoctor 0.2 have only this."""
+    signal: str = ""
+    """The signal that ended its process, such as SEGV."""
+    failed_command: str = ""
+    """The program of an ExecStartPre or ExecStartPost that has failed. `status` is then its exit code."""
+    kernel_line: str = ""
+    """What the kernel logged about the end of its process."""
+    unmet_setting: str = ""
+    """The `Condition…` or `Assert…` setting that was not met."""
+    queued: bool = False
+    """Whether its start job waits for the jobs of other units."""
+    blockers: tuple[Blocker, ...] = ()
+    """The unit that it waits for or requires, then the one that holds that up, and so on."""
+    frozen: bool = False
+    """Whether `systemctl freeze` has suspended its processes."""
+    log_age: float | None = None
+    """Seconds since the last of `last_lines`."""
+
+    @property
+    def ending(self) -> str:
+        """Returns how its last run ended; empty if systemd knows no more than that it has failed."""
+        if self.failed_command:
+            return f"its command {self.failed_command} ended with {self._exit_code}"
+        if self.out_of_memory:
+            return RESULTS["oom-kill"]
+        if self.result in RESULTS:
+            return RESULTS[self.result]
+        if self.signal in _CRASH_SIGNALS:
+            return f"it crashed with signal {self.signal}"
+        if self.signal in _LIMIT_SIGNALS:
+            return f"{_LIMIT_SIGNALS[self.signal]} ended it with signal {self.signal}"
+        if self.signal:
+            return f"it was killed with signal {self.signal}"
+        return self._exit_code if self.status else ""
+
+    @property
+    def _exit_code(self) -> str:
+        meaning = SYSTEMD_EXIT_CODES.get(self.status)
+        return f"exit code {self.status}" + (f": {meaning}" if meaning else "")
+
+    @property
+    def out_of_memory(self) -> bool:
+        return self.result == "oom-kill" or "Killed process" in self.kernel_line
+
+    @property
+    def crashed(self) -> bool:
+        return self.signal in _CRASH_SIGNALS
+
+    @property
+    def blockage(self) -> str:
+        """Returns what keeps systemd from starting it, to follow its name; empty if no other unit does."""
+        if not self.blockers:
+            failed = ", ".join(self.failed_requirements)
+            return failed and f"requires {failed}, which has failed"
+        *between, last = self.blockers
+        through = f" (through {', '.join(step.unit for step in between)})" if between else ""
+        if self.queued:
+            doing = {"start": "starting", "stop": "stopping"}.get(last.state, "busy")
+            return f"waits for {last.unit}{through}, which is still {doing}"
+        state = {
+            "failed": "has failed" + (f" ({last.ending})" if last.ending else ""),
+            "masked": "is masked",
+            "not-found": "is not installed",
+            "inactive": "is missing" if last.unit.endswith(".device") else "is not active",
+        }.get(last.state, "systemd cannot load")
+        return f"requires {last.unit}{through}, which {state}"
+
+    def is_blocked(self, also_started: Collection[str]) -> bool:
+        """Returns whether its start would hang or fail, even if these units are started with it."""
+        causes = [step.unit for step in self.blockers[-1:]] or self.failed_requirements
+        return self.queued or any(unit not in also_started for unit in causes)
 
     @property
     def gave_up(self) -> bool:
@@ -113,6 +223,40 @@ class Service(NamedTuple):
             "systemd-analyze verify -- {}.service names the mistake; then systemctl daemon-reload",
             self.name,
         )
+
+
+def log_note(origin: str, line: str, otherwise: str = "before it exited") -> Note:
+    """Returns a note with a log line of a daemon, and its meaning if that is known."""
+    from hadoctor.facts.logs.events import explain_message, strip_log_prefix
+
+    meaning = explain_message(line)
+    return Note(
+        evidence(origin, strip_log_prefix(line)),
+        f"{meaning.says}; {meaning.do}" if meaning else otherwise,
+    )
+
+
+def log_notes(unit: Service) -> Iterator[Note]:
+    """Yields what the kernel, the unit that holds this one up, and its own daemon logged last."""
+    if unit.kernel_line:
+        yield Note(evidence("journalctl -k", unit.kernel_line), "from the kernel")
+    for blocker in unit.blockers[-1:]:
+        for line in blocker.last_lines:
+            yield log_note(sh("journalctl -u {}", blocker.unit), line, f"from {blocker.unit}")
+    age = "" if unit.log_age is None else f", {ago(unit.log_age)}"
+    exited = unit.active in ("failed", "inactive") or unit.sub == "auto-restart"
+    for line in dict.fromkeys(unit.last_lines):
+        when = "before it exited" if exited else f"among its last lines{age}"
+        yield log_note(sh("journalctl -u {}", unit.name), line, when)
+
+
+def with_last_lines(finding: Finding, unit: Service | None) -> Finding:
+    """Returns a finding about a daemon that runs but does not work, with its last log lines."""
+    return finding._replace(notes=(*log_notes(unit), *finding.notes)) if unit else finding
+
+
+def unit_of(services: Services | Unknown, name: str) -> Service | None:
+    return None if isinstance(services, Unknown) else services.get(name)
 
 
 @compared(topic=SymptomTopic.DAEMONS, systemd=VARYING)

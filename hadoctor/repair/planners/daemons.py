@@ -193,8 +193,8 @@ def _objection(context: Context, stack: Stack, services: Services, units: list[S
 def _repeated_failure(world: World, units: list[Service]) -> str:
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
-        if failed := [name for name in unit.failed_requirements if name not in started]:
-            return f"{unit.name} requires {', '.join(failed)}, which failed"
+        if unit.is_blocked(started):
+            return f"{unit.name} {unit.blockage}"
         if unit.gave_up:
             return "Pacemaker stays down on purpose after a fatal error"
         # Without a drop-in it may be tried again: other causes, such as a busy port, end without any edit.

@@ -11,19 +11,20 @@ from hadoctor.command import sh
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import explain_message
-from hadoctor.facts.logs.events import error_lines, quote_best_line, strip_log_prefix
-from hadoctor.facts.node.services import Daemons, Service, Services, Stack
+from hadoctor.facts.logs.events import error_lines, quote_best_line
+from hadoctor.facts.node.services import (
+    RESULTS,
+    Blocker,
+    Daemons,
+    Service,
+    Services,
+    Stack,
+    log_notes,
+)
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
 from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
 from hadoctor.thing import daemon
-
-SYSTEMD_EXIT_CODES = {
-    200: ", 200: its working directory does not exist",
-    203: ", 203: systemd cannot execute its program",
-    217: ", 217: its user does not exist",
-}
-"""The exit codes that systemd itself assigns, from systemd.exec(5)."""
 
 
 def not_running_finding(
@@ -49,12 +50,17 @@ def not_running_finding(
         at = evidence(
             unit.origin or sh("systemctl show -- {}", name), f"ActiveState={unit.active}{result}"
         )
-        known_lines = tuple(line for line in unit.last_lines if explain_message(line))
-        logged = logged or known_lines or tuple(error_lines(unit.last_lines))
+        lines = unit.blockers[-1].last_lines if unit.blockers else unit.last_lines
+        known_lines = tuple(line for line in lines if explain_message(line))
+        # What corosync logged in an earlier run does not explain why systemd holds it back or a signal
+        # ended it.
+        if unit.blockers or unit.unmet_condition or unit.signal or unit.failed_command:
+            logged, notes = (), ()
+        logged = logged or known_lines or tuple(error_lines(lines))
         state = _describe_state(unit, cause_logged=bool(quote_best_line(logged)))
-        notes = (*(notes or _log_notes(unit)), *_drop_in_notes(unit))
+        notes = (*(notes or log_notes(unit)), *_drop_in_notes(unit))
     if summary := quote_best_line(logged):
-        more += f"; it logged {summary}"
+        more += f"; {'that unit' if unit and unit.blockers else 'it'} logged {summary}"
     return Finding(
         f"{name} is not running{state}{more}",
         at=at,
@@ -86,41 +92,41 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
     return bool(pacemaker and pacemaker.gave_up and corosync and corosync.status == 0)
 
 
-def _log_notes(unit: Service) -> Iterator[Note]:
-    for line in dict.fromkeys(unit.last_lines):
-        yield log_note(sh("journalctl -u {}", unit.name), line)
-
-
-def log_note(origin: str, line: str) -> Note:
-    """Returns a note with a log line of a daemon that is down, and its meaning if that is known."""
-    meaning = explain_message(line)
-    return Note(
-        evidence(origin, strip_log_prefix(line)),
-        f"{meaning.says}; {meaning.do}" if meaning else "before it exited",
-    )
-
-
 def _drop_in_notes(unit: Service) -> Iterator[Note]:
     """Yields a note for each drop-in that changes the unit. Drop-ins only matter if the unit has tried to
     start."""
-    tried = (
-        unit.active != "inactive"
-        or unit.gave_up
-        or unit.failed_requirements
-        or unit.unmet_condition
-    )
+    tried = unit.active != "inactive" or unit.gave_up or unit.blockage or unit.unmet_condition
     for path in unit.drop_ins if tried else ():
         if settings := [override.line for override in unit.overrides if override.path == path]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
+def _unblocking(blocker: Blocker, start: str, *, queued: bool) -> str:
+    """Returns the advice for a daemon that another unit keeps from starting."""
+    unit = blocker.unit
+    if queued:
+        return sh(
+            "the start continues when that job ends; see why it hangs: systemctl status -- {}", unit
+        )
+    first = {
+        "failed": sh("correct the cause (journalctl -u {} -n 20)", unit),
+        "masked": sh("find out who masked it, and run systemctl unmask -- {}", unit),
+        "not-found": "install that unit, or remove the requirement",
+        "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
+    }.get(blocker.state, sh("correct what systemd-analyze verify -- {} reports", unit))
+    return f"{first}; " + sh("then: systemctl start -- {}", start)
+
+
 def _remedy(name: str, unit: Service | None, start: str) -> str:
+    program = "pacemakerd" if name == "pacemaker" else name
     if unit is not None and unit.refused:
         return f"{unit.repair_advice}, and start {start}"
     if unit is not None and unit.masked:
         return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, start)
     if unit is not None and unit.loader_error:
         return sh("reinstall the package of that library; then: systemctl start -- {}", start)
+    if unit is not None and unit.blockers:
+        return _unblocking(unit.blockers[-1], start, queued=unit.queued)
     if unit is not None and unit.unmet_condition:
         return sh("meet the condition or remove it; then: systemctl start -- {}", start)
     if unit is not None and unit.result == "start-limit-hit":
@@ -129,6 +135,17 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
             name,
             start,
         )
+    if unit is not None and unit.crashed:
+        return sh(
+            "keep the core dump (coredumpctl info -- {}); then: systemctl start -- {}",
+            program,
+            start,
+        )
+    if unit is not None and unit.out_of_memory:
+        advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
+        return f"{advice}; " + sh("then: systemctl start -- {}", start)
+    if unit is not None and unit.active == "activating" and unit.sub != "auto-restart":
+        return sh("wait, or see what it is doing: systemctl status -- {}", name)
     if unit is not None and unit.failed_requirements:
         # The cause is in the journal of the unit that it requires, so the advice below names that.
         name = unit.failed_requirements[0]
@@ -149,7 +166,8 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
     """Returns the state of the unit as text to follow "is not running". `cause_logged` says whether the
     daemon logged why it exited."""
     drop_ins = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
-    result = f"{unit.result or 'failed'}{SYSTEMD_EXIT_CODES.get(unit.status, '')}"
+    result = unit.ending or unit.result or "failed"
+    only_exited = unit.result == "exit-code" and not unit.failed_command and unit.status < 200
     if unit.refused:
         return f": systemd rejects its unit file{drop_ins}"
     if unit.masked:
@@ -158,20 +176,23 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
         return ": it shut down after a fatal error"
     if unit.loader_error:
         return f": {unit.loader_error}"
+    if unit.blockage:
+        return f": {'its start' if unit.queued else 'it'} {unit.blockage}"
     if unit.unmet_condition:
-        return ": systemd skipped its start, because a condition was not met"
+        return f": systemd skipped its start, because {unit.unmet_setting or 'a condition'} was not met"
     if unit.result == "start-limit-hit":
-        return ": systemd gave up after several failed starts (start-limit-hit)"
-    if unit.active == "failed" and cause_logged and result == "exit-code":
+        last = f", the last: {unit.ending}" if unit.ending and not cause_logged else ""
+        return f": systemd gave up after several failed starts (start-limit-hit{last})"
+    if unit.active == "failed" and cause_logged and only_exited:
         return f": it has failed{drop_ins}"
+    if unit.active == "failed" and (unit.signal or unit.failed_command or unit.result in RESULTS):
+        return f": {unit.ending}{drop_ins}"
     if unit.active == "failed":
         return f": its unit has failed ({result}){drop_ins}"
     if unit.active == "activating" and unit.sub == "auto-restart":
         return f": it exits each time systemd starts it ({result}){drop_ins}"
     if unit.active == "activating":
         return ": systemd is still starting it"
-    if unit.failed_requirements:
-        return f": it requires {unit.failed_requirements[0]}, which has failed"
     return ", and is not enabled at boot" if unit.enabled is False else ""
 
 

@@ -47,13 +47,13 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.logs.events import strip_log_prefix
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.services import CONF, Daemons, Services
+from hadoctor.facts.node.services import CONF, Daemons, Services, log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
-from . import log_note, not_running_finding, reported_down_finding
+from . import not_running_finding, reported_down_finding
 
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",

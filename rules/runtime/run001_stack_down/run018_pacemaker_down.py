@@ -75,9 +75,8 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         return
     if installed and stack.pacemaker_used:
         # Pacemaker's unit requires that of sbd.
-        detail = (
-            ", and cannot start because sbd has failed" if sbd and sbd.active == "failed" else ""
-        )
+        by_sbd = sbd and sbd.active == "failed" and not (pacemaker and pacemaker.blockers)
+        detail = ", and cannot start because sbd has failed" if by_sbd else ""
         if any(process.name in DAEMONS for process in stack.processes):
             detail += ", but its subdaemons still run"
         why = "the node is a member, but runs and monitors no resources"

@@ -38,7 +38,8 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -52,12 +53,13 @@ from hadoctor.thing import daemon
     shows=Condition.PACEMAKER_FAILING,
     advice="find out why they ended: journalctl -u pacemaker -n 50",
 )
-def pacemaker_incomplete(stack: Stack) -> Findings:
+def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings:
     if stack.configured and stack.corosync is not None and stack.missing:
         missing = ", ".join(stack.missing)
-        yield Finding(
+        finding = Finding(
             f"pacemakerd runs without {missing}",
             at=evidence("/proc", f"no process {missing}"),
             why="the node cannot do its part in the cluster",
             about=tuple(map(daemon, stack.missing)),
         )
+        yield with_last_lines(finding, unit_of(services, "pacemaker"))

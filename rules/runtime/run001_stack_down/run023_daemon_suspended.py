@@ -1,10 +1,10 @@
 """# RUN023 daemon-suspended
 
-A daemon of the cluster was suspended by a signal.
+A daemon of the cluster was suspended by a signal, or frozen.
 
 ## Why
 
-Somebody sent it SIGSTOP, or a debugger holds it. It exists and does nothing: everything that waits for its
+Somebody sent it SIGSTOP or ran `systemctl freeze`. It exists and does nothing: everything that waits for its
 answer waits until it continues, and the other nodes may fence this one.
 
 ## When to ignore it
@@ -30,10 +30,12 @@ While you debug it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.services import OTHER_CLUSTER_PROGRAMS, Stack
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.services import OTHER_CLUSTER_PROGRAMS, Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.source import Span
 from hadoctor.thing import daemon
 
 LAYERS = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}
@@ -46,24 +48,34 @@ EFFECTS = {
 
 
 @rule("RUN023", severity=Severity.ERROR, layer="corosync", when=When.NOW)
-def daemon_suspended(stack: Stack) -> Findings:
+def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
+    for unit in () if isinstance(services, Unknown) else services.services:
+        if unit.frozen:
+            at = evidence(unit.origin, "FreezerState=frozen")
+            advice = sh("find out who froze it; systemctl thaw -- {} lets it continue", unit.name)
+            yield _finding(unit.name, "is frozen by systemd", at, advice)
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
     for process in stack.processes if stack.configured else ():
         # OTHERS are programs outside this cluster stack, such as keepalived.
         if process.stopped and process.name not in OTHER_CLUSTER_PROGRAMS:
             suspended.setdefault(process.full_name, []).append(process.pid)
     for name, pids in suspended.items():
-        yield Finding(
-            f"{name} is suspended by a signal (process {', '.join(map(str, pids))})",
-            at=evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
-            why="it does nothing until it continues",
-            fix=guided(
-                sh(
-                    "find out who suspended it; kill -CONT {} lets it continue",
-                    [str(pid) for pid in pids],
-                )
-            ),
-            about=(daemon(name),),
-            layer="pacemaker" if name.startswith("pacemaker") else LAYERS.get(name, ""),
-            causes=EFFECTS.get(name, Condition.PACEMAKER_HANGS),
+        numbers = [str(pid) for pid in pids]
+        yield _finding(
+            name,
+            f"is suspended by a signal (process {', '.join(numbers)})",
+            evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
+            sh("find out who suspended it; kill -CONT {} lets it continue", numbers),
         )
+
+
+def _finding(name: str, state: str, at: Span, advice: str) -> Finding:
+    return Finding(
+        f"{name} {state}",
+        at=at,
+        why="it does nothing until it continues",
+        fix=guided(advice),
+        about=(daemon(name),),
+        layer="pacemaker" if name.startswith("pacemaker") else LAYERS.get(name, ""),
+        causes=EFFECTS.get(name, Condition.PACEMAKER_HANGS),
+    )

@@ -39,7 +39,7 @@ import re
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -63,7 +63,7 @@ def corosync_silent(
     corosync = stack.corosync
     if corosync is None or corosync.stopped or not isinstance(running, Unknown):
         return
-    unit = None if isinstance(services, Unknown) else services.get("corosync")
+    unit = unit_of(services, "corosync")
     isolating = (
         [override for override in unit.overrides if PRIVATE_NETWORK.match(override.line)]
         if unit
@@ -79,11 +79,14 @@ def corosync_silent(
             ),
             about=(daemon("corosync"),),
         )
-    elif running.kind is Missing.NO_ANSWER:
-        yield Finding(
+    elif running.kind is Missing.NO_ANSWER and not (unit and unit.frozen):
+        finding = Finding(
             f"corosync runs (process {corosync.pid}), but does not answer",
             at=evidence("corosync-cmapctl", running.why),
-            why="it hangs, accepts no more clients, or has not formed a ring yet, as when one of its own"
+            why="it is blocked in the kernel (state D), as when a disk or a network file system hangs"
+            if corosync.state == "D"
+            else "it hangs, accepts no more clients, or has not formed a ring yet, as when one of its own"
             " addresses is on no interface",
             about=(daemon("corosync"),),
         )
+        yield with_last_lines(finding, unit)

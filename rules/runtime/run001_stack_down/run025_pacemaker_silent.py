@@ -42,7 +42,7 @@ In the first seconds after Pacemaker was started.
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -56,15 +56,19 @@ from hadoctor.thing import daemon
     shows=Condition.PACEMAKER_FAILING,
     advice="read their last messages: journalctl -u pacemaker -n 50",
 )
-def pacemaker_silent(stack: Stack, cluster: ClusterState | Unknown) -> Findings:
+def pacemaker_silent(
+    stack: Stack, cluster: ClusterState | Unknown, services: Services | Unknown
+) -> Findings:
     pacemakerd = stack.pacemaker
     if pacemakerd is None or stack.missing or stack.corosync is None:
         return
-    suspended = any(process.stopped for process in stack.processes)
+    unit = unit_of(services, "pacemaker")
+    suspended = any(process.stopped for process in stack.processes) or (unit and unit.frozen)
     if isinstance(cluster, Unknown) and cluster.kind is Missing.NO_ANSWER and not suspended:
-        yield Finding(
+        finding = Finding(
             f"pacemakerd runs (process {pacemakerd.pid}), but its subdaemons do not answer",
             at=evidence("crm_mon -1 -r --output-as=xml", cluster.why),
             why="a subdaemon hangs, or the host is overloaded",
             about=(daemon("pacemaker"),),
         )
+        yield with_last_lines(finding, unit)

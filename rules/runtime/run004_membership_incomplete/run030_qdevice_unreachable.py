@@ -1,6 +1,6 @@
 """# RUN030 qdevice-unreachable
 
-The quorum device gives a node no vote, because it cannot be reached from there.
+The quorum device gives a node no vote, because it cannot be reached from there, or refuses the node.
 
 ## Why
 
@@ -36,16 +36,19 @@ While the server of the quorum device is being restarted.
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.events import error_lines, explain_message, quote_best_line
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import (
     QdeviceHealth,
+    QdeviceState,
     QuorumState,
     RunningMap,
     Voter,
     parse_unsigned,
 )
+from hadoctor.facts.node.services import Service, Services, log_notes, unit_of
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port
 
@@ -64,22 +67,12 @@ def qdevice_unreachable(
     cmap: RunningMap | Unknown,
     quorum: QuorumState | Unknown,
     log: Log | Unknown,
+    services: Services | Unknown,
 ) -> Findings:
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        server_port = parse_unsigned(device.host.rpartition(":")[2])
-        yield Finding(
-            f"the quorum device {device.host} gives no vote: {device.state.lower()}",
-            at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
-            notes=tuple(
-                Note(evidence(symptom.origin, symptom.line), "from the log of corosync-qdevice")
-                for symptom in (() if isinstance(log, Unknown) else log.symptoms)
-                if symptom.kind == "qdevice-unconnected"
-            ),
-            why="the cluster survives fewer failures than planned",
-            about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
-        )
+        yield _unconnected(device, unit_of(services, "corosync-qdevice"), log)
     # The device is the voter with ID 0, here with 0 votes. Each member sees it as alive (A), but not voting
     # (NV).
     gives_no_vote = Voter(0, 0) in voters and all(
@@ -110,3 +103,29 @@ def qdevice_unreachable(
                 why="corosync-qdevice is not running there, or cannot reach its server",
                 about=(daemon("corosync-qdevice"), node(name)),
             )
+
+
+def _unconnected(device: QdeviceState, unit: Service | None, log: Log | Unknown) -> Finding:
+    """Returns the finding for a daemon without a connection, with the reason that it logged."""
+    symptoms = () if isinstance(log, Unknown) else log.symptoms
+    notes = tuple(log_notes(unit)) if unit else ()
+    known = [symptom for symptom in symptoms if symptom.kind == "qdevice-unconnected" and not notes]
+    lines = unit.last_lines if unit and notes else tuple(symptom.line for symptom in known)
+    notes += tuple(
+        Note(evidence(symptom.origin, symptom.line), "from the log of corosync-qdevice")
+        for symptom in known
+    )
+    meaning = next(filter(None, map(explain_message, lines)), None)
+    server_port = parse_unsigned(device.host.rpartition(":")[2])
+    reason = (
+        meaning.says if meaning and meaning.name != "qnetd-unreachable" else device.state.lower()
+    )
+    finding = Finding(
+        f"the quorum device {device.host} gives no vote: {reason}",
+        at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
+        notes=tuple(note._replace(text="from the log of corosync-qdevice") for note in notes),
+        why="the cluster survives fewer failures than planned",
+        fix=guided(meaning.do) if meaning else None,
+        about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
+    )
+    return finding if meaning else finding.quoting("it", quote_best_line(error_lines(lines)))

@@ -29,7 +29,9 @@ elects one. That is only a warning.
 * the daemons, started
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.services import Services, unit_of, with_last_lines
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -45,7 +47,7 @@ NO_DC_LINE = '<current_dc present="false"/>'
     shows=Condition.NO_DC,
     advice="if the election takes more than a minute: journalctl -u pacemaker -n 50",
 )
-def no_dc(cluster: ClusterState) -> Findings:
+def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
     if cluster.starting:
         yield Finding(
             "Pacemaker was started just now and has no designated controller (DC) yet",
@@ -55,8 +57,9 @@ def no_dc(cluster: ClusterState) -> Findings:
             severity=Severity.WARNING,
         )
     elif not cluster.dc and "dc" not in cluster.unshown:
-        yield Finding(
+        finding = Finding(
             "Pacemaker has no designated controller (DC)",
             at=crm_mon_evidence(NO_DC_LINE),
             why="nothing is started, moved or recovered",
         )
+        yield with_last_lines(finding, unit_of(services, "pacemaker"))

@@ -32,6 +32,7 @@ If another program sets the clock, such as the guest tools of the hypervisor or 
 
 from hadoctor.command import sh
 from hadoctor.facts.node.host import Clock, TimeDaemon
+from hadoctor.facts.node.services import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.phrase import listed
@@ -66,10 +67,20 @@ def time_service_down(clock: Clock) -> Findings:
 def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
     config_error = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
-    start = sh("systemctl enable --now -- {}", names[0])
+    start: str = sh("systemctl enable --now -- {}", names[0])
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
-    return Finding(
-        f"no time service is running: {listed(names)} {states[len(names) > 1]}",
+    unit, reason = None if config_error else first.service, ""
+    if unit and unit.blockage:
+        reason = f"; {unit.name} {unit.blockage}"
+        start = sh("systemctl status -- {}", unit.blockers[-1].unit)
+    elif unit and unit.unmet_condition:
+        reason = f"; systemd skips {unit.name}, as {unit.unmet_setting or 'a condition'} is not met"
+        start = f"meet the condition or remove it, then {start}"
+    elif unit and first.failed:
+        reason = f" ({unit.ending})" if unit.ending else ""
+        start = sh("correct the cause (journalctl -u {} -n 20), then ", unit.name) + start
+    finding = Finding(
+        f"no time service is running: {listed(names)} {states[len(names) > 1]}{reason}",
         at=evidence(
             sh("systemctl is-active -- {}", names[0]), "failed" if first.failed else "inactive"
         ),
@@ -78,3 +89,4 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         why=WHY,
         fix=guided(f"correct what chronyd -p reports, then {start}" if config_error else start),
     )
+    return with_last_lines(finding, unit)

@@ -7,6 +7,9 @@ A time service is running, but does not synchronise the clock.
 Without a source that answers, the clock drifts away from those of the other nodes. Pacemaker compares times from
 different nodes, such as when a failure happened or when a node was fenced.
 
+The finding gives the daemon's reason: sources that do not answer or resolve, are offline, disagree, or are not
+synchronised themselves.
+
 Some servers follow their own clock if they have no source, and report it as synchronised.
 
 ## When to ignore it
@@ -37,9 +40,12 @@ In the first minutes after a reboot.
 * RFC 5905: a leap indicator of 3 and a stratum of 16 mean that a clock is not synchronised
 """
 
+from collections.abc import Callable
+
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.host import Clock, Synchronization, TimeSource
+from hadoctor.facts.node.services import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
@@ -51,6 +57,9 @@ SETTLE_SECONDS = 20.0
 """The time that a daemon needs after its start to evaluate its sources."""
 ANSWER_SECONDS = 10.0
 """The time within which at least one source answers. At the start, they are polled every 2 s."""
+MAX_DISTANCE_SECONDS = 3.0
+"""The default of chrony's maxdistance."""
+REACH_ADVICE = "configure time sources that this node can reach (UDP port 123)"
 
 
 @rule("TIM007", severity=Severity.WARNING, finds=Condition.CLOCK_UNSYNCHRONISED, when=When.STATE)
@@ -61,13 +70,16 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     if state is None:
         yield Unchecked(f"whether the clock is right: {clock.why}", evidence("clock", clock.why))
         return
-    at, name = evidence(state.command, state.line), clock.running[0].label
+    daemon = clock.running[0]
+    at, name = evidence(state.command, state.line), daemon.label
     no_source_answers = bool(state.sources) and state.reachable == 0
-    if state.follows and not no_source_answers and state.sources != 0:
+    # chronyd keeps reporting its last source after it has rejected all of them.
+    disagree = any(source.mark == "x" for source in state.unselected)
+    if state.follows and not (no_source_answers or disagree) and state.sources != 0:
         return
     grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
     if (
-        not state.follows
+        not (state.follows or disagree)
         and state.sources != 0
         and clock.age is not None
         and clock.age < grace_period
@@ -76,20 +88,66 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
             f"whether {name} synchronises the clock: it was started {clock.age:.0f} s ago", at
         )
         return
-    if state.sources == 0:
-        message = f"{name} has no time source"
-    elif no_source_answers:
-        servers = f": {listed(state.servers, 4)}" if state.servers else ""
-        message = f"no time source of {name} answers{servers}"
-    else:
-        message = f"{name} has not synchronised the clock"
-    yield Finding(
+    message, advice = _reason(name, state)
+    if state.reachable and state.unselected:
+        marks = (f"{source.mark} {source.address}".strip() for source in state.unselected)
+        at = evidence("chronyc sources" if daemon.kind == "chrony" else "ntpq -p", listed(marks, 4))
+    finding = Finding(
         message,
         at=at,
         why="the clock drifts away from those of the other nodes",
-        fix=guided("configure time sources that this node can reach (UDP port 123)"),
+        fix=guided(advice),
         about=() if isinstance(interfaces, Unknown) else _interfaces_to(state.servers, interfaces),
     )
+    yield with_last_lines(finding, daemon.service)
+
+
+def _reason(name: str, state: Synchronization) -> tuple[str, str]:
+    """Returns why the daemon does not synchronise the clock, and what to do about that."""
+
+    def those(test: Callable[[TimeSource], bool]) -> str:
+        return listed([source.address for source in state.unselected if test(source)], 4)
+
+    if state.unresolved:
+        names = listed(state.unresolved, 4)
+        return (
+            f"{name} has no time source, because it cannot resolve {names}",
+            "correct the names or the name servers in /etc/resolv.conf, or give the addresses",
+        )
+    if state.sources == 0:
+        return f"{name} has no time source", REACH_ADVICE
+    if state.offline:
+        return f"all time sources of {name} are set offline", "chronyc online"
+    if disagreeing := those(lambda source: source.mark == "x"):
+        return (
+            f"the time sources of {name} disagree, and none has a majority: {disagreeing}",
+            "correct or remove the server with the wrong time, and use at least three",
+        )
+    if lost := those(lambda source: not source.synchronized):
+        return (
+            f"{name} only gets answers from servers that are not synchronised themselves: {lost}",
+            "repair the time service on those servers, or use others",
+        )
+    if vague := those(lambda source: source.dispersion >= MAX_DISTANCE_SECONDS):
+        return (
+            f"{name} rejects servers that report an error of {MAX_DISTANCE_SECONDS:g} s or more: {vague}",
+            "use better servers, or raise maxdistance in chrony.conf",
+        )
+    if state.reachable == 0:
+        servers = f": {listed(state.servers, 4)}" if state.servers else ""
+        return f"no time source of {name} answers{servers}", REACH_ADVICE
+    if varying := those(lambda source: source.mark == "~"):
+        return (
+            f"the time of the sources of {name} varies too much: {varying}",
+            "use servers with a steadier connection, and check that nothing else sets this clock",
+        )
+    if state.reachable:
+        return (
+            f"{name} has not synchronised the clock, although its sources answer",
+            "see why it selects none of them: "
+            + ("chronyc selectdata -v" if state.command.startswith("chronyc") else "ntpq -c as"),
+        )
+    return f"{name} has not synchronised the clock", REACH_ADVICE
 
 
 def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:

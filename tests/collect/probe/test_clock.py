@@ -36,7 +36,10 @@ def test_tracking() -> None:
     found = read_tracking(LOST)
     assert isinstance(found, Synchronization)
     assert (found.synchronized, found.source) == (False, "")
-    assert read_sources(SOURCES) == [("192.0.2.1", True), ("192.0.2.9", False)]
+    assert [one[:3] for one in read_sources(SOURCES)] == [
+        ("192.0.2.1", True, "*"),
+        ("192.0.2.9", False, "?"),
+    ]
     for nonsense in ("", "a,b\n", "," * 13 + "\n"):
         assert isinstance(read_tracking(nonsense), Unknown)
 
@@ -57,7 +60,10 @@ def test_ntp() -> None:
         "*192.0.2.1       192.0.2.200      2 u   33   64  377    0.226   -0.101   0.041\n"
         " 192.0.2.9       .INIT.          16 u    -   64    0    0.000    0.000   0.000\n"
     )
-    assert read_ntp_peers(peers) == [("192.0.2.1", True), ("192.0.2.9", False)]
+    assert [one[:3] for one in read_ntp_peers(peers)] == [
+        ("192.0.2.1", True, "*"),
+        ("192.0.2.9", False, ""),
+    ]
 
 
 def test_clock_of_a_host_with_chrony() -> None:

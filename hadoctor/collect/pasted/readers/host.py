@@ -12,7 +12,7 @@ from hadoctor.collect.pasted.readers.corosync import has_omissions, read_tool_er
 from hadoctor.collect.probe.applications import read_proc_drbd
 from hadoctor.collect.probe.fencing import BLANK, UNREADABLE, read_sbd_dump, read_sbd_slots
 from hadoctor.collect.probe.files import read_ha_status
-from hadoctor.collect.probe.systemd import lines_to_quote, read_service
+from hadoctor.collect.probe.systemd import UNMET_SETTING, lines_to_quote, read_service
 from hadoctor.command import sh
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.applications import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
@@ -280,7 +280,8 @@ _PROPERTIES = {
     "Result": r"Active: .{0,60}\(Result: ([\w-]+)\)",
     "ExecMainStatus": r"(?:Main PID: \S+|Process: \S+ ExecStart=.{0,300}) \(code=exited, status=(\d{1,3})",
 }
-_UNMET_CONDITION = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
+_UNMET_CONDITION = r"(?m)^ ?(?:Condition|Assert): start (?:condition|assertion) (?:failed|unmet)"
+_KILLED = r"(?m)^Main PID: \S+ \(code=(?:killed|dumped), signal=(\w{1,10})"
 
 
 def _read_systemctl_status(part: Part) -> Iterator[PartData]:
@@ -309,6 +310,8 @@ def _parse_service(name: str, text: str, logged: list[str]) -> Service:
     return unit._replace(
         origin=sh("systemctl status -- {}", name),
         unmet_condition=re.search(_UNMET_CONDITION, text) is not None,
+        unmet_setting=unmet[1] if (unmet := UNMET_SETTING.search(text)) else "",
+        signal=killed[1] if unit.result and (killed := re.search(_KILLED, text)) else "",
         last_lines=lines_to_quote(service_lines) if unit.result or unit.gave_up else (),
     )
 
