@@ -161,8 +161,8 @@ def fit_screen(
 ) -> Lines:
     """Yields a report with the most detail that fits on a screen, below a line on what the cluster is doing.
 
-    If it is longer even with the least, or with `verbose`, that line and the `ending` follow, which repeats
-    what has scrolled away."""
+    If it is longer even with the least detail and without empty lines, or with `verbose`, that line and the
+    `ending` follow, which repeats what has scrolled away."""
     doing = printable(report.account.headline)
     headline: list[list[Piece]] = [[HANG, ("warning", doing)]] if doing else []
     for detail in [Detail(verbose=True)] if verbose else SCREEN_DETAILS:
@@ -170,6 +170,10 @@ def fit_screen(
         if sum(1 for _ in wrapped(lines, columns)) <= SCREEN_LINES:
             yield from lines
             return
+    packed = [line for line in lines if line]
+    if not verbose and sum(1 for _ in wrapped(packed, columns)) <= SCREEN_LINES:
+        yield from packed
+        return
     yield from lines if verbose else (*headline, *render(LONG_REPORT_DETAIL))
     if repeated := list(ending):
         yield from ([], *headline, *repeated)

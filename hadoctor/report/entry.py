@@ -259,9 +259,9 @@ def with_best_evidence(reported: Reported, limit: int | None) -> Reported:
         return reported
     finding = reported.finding
     at = finding.at
-    if _is_in_live_cib(at):
+    if is_in_live_cib(at) or _only_names_an_element(finding):
         at = Evidence(at.source.name, b"").span(0, 0)
-    notes = [note for note in finding.notes if not _is_in_live_cib(note.at)]
+    notes = [note for note in finding.notes if not is_in_live_cib(note.at)]
     # Notes on the finding's own place share its line.
     is_own = [_place(note.at) == _place(at) for note in notes]
     uses = Counter([at.source.name] if at.source.data else [])
@@ -276,11 +276,19 @@ def with_best_evidence(reported: Reported, limit: int | None) -> Reported:
     return reported._replace(finding=finding._replace(at=at, notes=kept))
 
 
+def _only_names_an_element(finding: Finding) -> bool:
+    """Returns whether a finding's own evidence is a bare ID from XML output, which its message has too."""
+    at = finding.at
+    is_id = not has_lines(at) and any(at.text == f'id="{thing.name}"' for thing in finding.about)
+    return is_id and not any(_place(note.at) == _place(at) for note in finding.notes)
+
+
 def _place(at: Span) -> tuple[str, object]:
     return at.source.name, at.line if has_lines(at) else at.source.data
 
 
-def _is_in_live_cib(at: Span) -> bool:
+def is_in_live_cib(at: Span) -> bool:
+    """Returns whether a place is in the XML of a running cluster, where a line number helps nobody."""
     return has_lines(at) and at.source.name.endswith(LIVE_CIB)
 
 
@@ -326,7 +334,7 @@ def _file_and_line(at: Span) -> str:
 
 def repeated_lines(reported: Reported, columns: int) -> Iterator[list[Piece]]:
     """Yields the cause once more, with its best evidence and its fix, for the end of a long report."""
-    best = with_best_evidence(reported, 2)
+    best = with_best_evidence(reported, 1)
     finding = best.finding
     yield [
         (reported.severity.word, "in short: "),

@@ -90,7 +90,9 @@ def answer(finding):
     yield finding.message
     at = finding.at
     if isinstance(at.source, Evidence):
-        yield at.text[:30]
+        # A bare ID is no evidence, but the first note is.
+        bare = at.text.startswith('id="') and finding.notes
+        yield (finding.notes[0].at if bare else at).text[:30]
     elif at.source.data and not at.source.name.endswith("cibadmin --query"):
         yield f"{at.line} │"
     if finding.fix and not finding.fix.edits:
