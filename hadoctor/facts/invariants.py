@@ -657,7 +657,7 @@ def conflicting_controllers(peers: Peers) -> str:
             views.setdefault(cluster.dc, []).append(peer.name)
     if len(rings) != 1 or len(views) < 2 or not peers.simultaneous:
         return ""
-    sides = ", but ".join(f"{dc} for {listed(names)}" for dc, names in views.items())
+    sides = ", but ".join(f"{dc} according to {listed(names)}" for dc, names in views.items())
     return f"the nodes are in one ring, but the designated controller (DC) is {sides}"
 
 

@@ -86,10 +86,17 @@ def plan_document(plan: Plan) -> Lines:
         ]
 
 
+def describe_disruption(disruption: Disruption) -> str:
+    """Returns the words for a level. It is an upper limit: a change of what somebody may have set on
+    purpose has the level RESTART even if nothing restarts."""
+    limit = "at most a " if Disruption.NONE < disruption < Disruption.FENCE_RISK else ""
+    return f"disruption: {limit}{disruption.word}"
+
+
 def details(repair: Repair) -> Lines:
     """Yields the lines below the title of a repair."""
     yield _plan_text(
-        "dim", f"for {_cured_codes(repair.cures)}; disruption: {repair.disruption.word}"
+        "dim", f"for {_cured_codes(repair.cures)}; {describe_disruption(repair.disruption)}"
     )
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NO_OP):

@@ -217,6 +217,8 @@ def skipped_lines(report: Report) -> Iterator[list[Piece]]:
     by_reason: dict[tuple[str, str], dict[str, str]] = {}
     for skip in report.skipped:
         place = skip.input if skip.at is None else f"{skip.at.source.name}:{skip.at.line}"
+        # The input of a node is `<origin of its facts>:<node>`, and the origin may be the node itself.
+        place = ":".join(dict.fromkeys(place.split(":"))) if skip.at is None else place
         by_reason.setdefault((skip.why, place), {})[skip.code] = skip.name
     yield [("plain", "not checked:")]
     for (why, place), rules in by_reason.items():

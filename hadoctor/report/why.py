@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
+from hadoctor.report.entry import is_in_live_cib
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.why.answer import ExplainedClaim, Factor, GoalExplanation, Remedy, WhyAnswer
 from hadoctor.source import Span
@@ -27,6 +28,8 @@ class PastIncident(NamedTuple):
 
 
 def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) -> Line:
+    if at and is_in_live_cib(at):
+        at = None
     place = [("dim", printable(f"  ({at.source.name}:{at.line})"))] if at else []
     return [("plain", " " * indent), HANG, (style, printable(text)), *place]
 

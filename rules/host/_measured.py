@@ -15,7 +15,7 @@ BAD_PATH_EFFECTS = Condition.CUT_OFF | Condition.RING_UNSTABLE
 def describe_path(measured: MeasuredPaths, bad: Sequence[Ping]) -> str:
     """Returns a phrase such as `between n1 and n2 on link 0`."""
     others = listed(ping.name for ping in bad)
-    others = f"{len(bad)} nodes ({others})" if bad[1:] else others
+    others = f"each of {others}" if bad[1:] else others
     return f"between {measured.pings.name} and {others} on link {bad[0].link}"
 
 

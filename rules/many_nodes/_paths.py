@@ -39,12 +39,10 @@ class PathFailure(NamedTuple):
 
     @property
     def between(self) -> str:
-        """Returns a phrase such as `between n1 and n2` or `between n3 and 2 nodes (n1 and n2)`."""
+        """Returns a phrase such as `between n1 and n2` or `between n3 and each of n1 and n2`."""
         if self.center is None:
             return f"between {list_names(self.ends)}"
-        return (
-            f"between {self.center.name} and {len(self.pairs)} nodes ({list_names(self.ends[1:])})"
-        )
+        return f"between {self.center.name} and each of {list_names(self.ends[1:])}"
 
     def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
         """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different

@@ -5,6 +5,7 @@ from typing import NamedTuple, TypeVar
 
 from hadoctor.facts.peers import Peer
 from hadoctor.finding import Note
+from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.thing import Thing, node
 
@@ -19,8 +20,8 @@ class ValueGroup(NamedTuple):
 
     @property
     def names(self) -> str:
-        """Returns the names of the nodes, separated by commas."""
-        return ", ".join(peer.name for peer in self.peers)
+        """Returns the names of the nodes, such as `n1, n2 and n3`."""
+        return listed((peer.name for peer in self.peers), len(self.peers))
 
 
 def group_by_value(values_by_peer: Iterable[tuple[Peer, ValueT]]) -> tuple[ValueGroup, ...]:
@@ -63,5 +64,5 @@ def group_locations(
 
 
 def format_groups(groups: Iterable[ValueGroup]) -> str:
-    """Returns a text such as `n1, n2: 3.1.7; n3: 3.0.1`."""
-    return "; ".join(f"{group.names}: {group.value}" for group in groups)
+    """Returns a text such as `3.1.7 on n1 and n2; 3.0.1 on n3`."""
+    return "; ".join(f"{group.value} on {group.names}" for group in groups)

@@ -44,6 +44,7 @@ from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_units
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
@@ -77,8 +78,8 @@ def agent_missing_on_node(peers: Peers) -> Findings:
                 peer.evidence("systemctl list-unit-files", f"no {unit}") for peer in missing_on
             ]
             yield Finding(
-                f"'{resource.id}': {unit} is missing on {', '.join(peer.name for peer in missing_on)},"
-                f" but installed on {', '.join(peer.name for peer in installed_on)}",
+                f"'{resource.id}': {unit} is missing on {listed(peer.name for peer in missing_on)},"
+                f" but installed on {listed(peer.name for peer in installed_on)}",
                 owner.place(resource.id_at),
                 tuple(Note(at, "not installed") for at in spans),
                 why="the resource cannot run there if the other nodes fail",

@@ -47,6 +47,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
@@ -78,7 +79,7 @@ def cloned_identity(peers: Peers) -> Findings:
         notes = tuple(Note(owners[shared[0]][peer], peer.name) for peer in others)
         notes += tuple(Note(owners[identifier][last], "this, too") for identifier in shared[1:])
         yield Finding(
-            f"{', '.join(peer.name for peer in copied)} have the same {', '.join(shown)}",
+            f"{listed(peer.name for peer in copied)} have the same {listed(shown)}",
             owners[shared[0]][last],
             notes,
             why="one host is probably a copy of the other",

@@ -76,7 +76,7 @@ def test_a_daemon_that_still_runs_with_the_port_of_an_earlier_file(lab):
         assert three.read(CONF) == one.read(CONF), out
         assert "corosync must be restarted there" in out
         first(three, "RUN061", "5600")
-        first(one, "CLU025", "n3: 5600", "restart the cluster services on n3", options=["--all"])
+        first(one, "CLU025", "5600 on n3", "restart the cluster services on n3", options=["--all"])
 
 
 @only_with_all

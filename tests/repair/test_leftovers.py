@@ -154,7 +154,7 @@ def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
     ("before", "pair", "title"),
     [
         ('<nvpair id="o2"', 'name="maintenance-mode" value="true"', "end maintenance mode"),
-        ("</rsc_defaults>", 'name="is-managed" value="false"', "remove is-managed (is-managed)"),
+        ("</rsc_defaults>", 'name="is-managed" value="false"', "remove is-managed"),
     ],
 )
 def test_ending_maintenance_may_start_or_move_resources(

@@ -223,8 +223,10 @@ def _title(reported: Reported) -> str:
     if reported.code == "PCM004" and about[0].kind is ThingKind.OPTION:
         in_maintenance = about[0] == option("maintenance-mode")
         return "end maintenance mode" if in_maintenance else f"remove {about[0].name}"
-    subject = ", ".join(part.name for part in about[:4]) or reported.name
-    return f"{fix.title if fix else reported.name} ({subject})"
+    title = fix.title if fix else reported.name
+    names = [part.name for part in about[:4]] or [reported.name]
+    subject = ", ".join(name for name in names if name not in title.replace("'", "").split())
+    return f"{title} ({subject})" if subject else title
 
 
 def _manual(

@@ -54,13 +54,13 @@ def sbd_not_on_all_nodes(peers: Peers) -> Findings:
         for peer, unit in units
         if unit is None or unit.enabled is not None
     ]
-    groups = group_by_value((peer, "enabled" if at_boot else "not") for peer, at_boot in known)
+    groups = group_by_value((peer, "enabled" if at_boot else "disabled") for peer, at_boot in known)
     if groups:
         at, notes = group_locations(
             groups, lambda peer: peer.evidence("systemctl show sbd", "sbd.service")
         )
         yield Finding(
-            f"sbd is not enabled on all nodes: {format_groups(groups)}",
+            f"sbd is {format_groups(groups)}",
             at,
             notes,
             why="a node without SBD does not reset itself, but the others assume that it did",

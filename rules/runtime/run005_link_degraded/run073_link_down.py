@@ -45,6 +45,7 @@ from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import FAULTY_RING_KEY, RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -87,11 +88,11 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             yield Finding(
                 # The message omits the local address, so that all nodes that lose the same peer report the
                 # same text.
-                f"link {link} to {', '.join(names)} is down",
+                f"link {link} to {listed(names)} is down",
                 at=evidence(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0")
                 if running.keys or not rings.links
                 else evidence("corosync-cfgtool", f"link {link}, nodeid {down[0].nodeid}"),
-                notes=(*address_notes, *loss_notes),
+                notes=(*loss_notes, *address_notes),
                 why="no other link works"
                 if not working
                 else f"{working} other link{'s still work' if working > 1 else ' still works'}",

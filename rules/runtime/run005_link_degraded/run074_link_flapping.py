@@ -75,11 +75,11 @@ def link_flapping(
             carrier = carriers.get(interface.name) if interface is not None else None
             carrier_losses = carrier.losses if carrier is not None else 0
         yield Finding(
-            f"link {link}{address_suffix(rings, link)} to {flap.name} went down {flap.times} times, last {ago(flap.ago)},"
-            f" while {flap.name} stayed a member",
+            f"link {link}{address_suffix(rings, link)} to {flap.name} went down {flap.times} times,"
+            f" the last time {ago(flap.ago)}; {flap.name} stayed a member",
             at=evidence(flap.log.origin, flap.log.line),
-            why=f"the interface lost its carrier {carrier_losses} times: check the cable and the switch port"
+            why=f"the interface lost its carrier {carrier_losses} times"
             if carrier_losses >= flap.times
-            else flap.lost or "it loses packets: check the interface, the cable and the switch",
+            else flap.lost or "the link loses packets",
             about=(*links(link), node(flap.name)),
         )

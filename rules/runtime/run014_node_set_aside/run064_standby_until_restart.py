@@ -83,7 +83,7 @@ def standby_until_restart(
                     shell_of(identity).end_transient(node.name, state)
                     if has_config
                     else sh(
-                        "crm_attribute --node {} --name {} --delete, with --lifetime reboot if it stays",
+                        "crm_attribute --node {} --name {} --delete; if the node stays that way, add --lifetime reboot",
                         node.name,
                         state,
                     )
