@@ -253,7 +253,9 @@ def run_check(options: Options) -> NoReturn:
     # a fixer, which may print the text.
     streamed = None if baseline or fixer or targets.distribution else streaming_writer(options)
     with fixer.handling_stops() if fixer else nullcontext(), _progress("checking", options):
-        report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
+        report = run(
+            subjects, rules, targets, settings, early=streamed.write_findings if streamed else None
+        )
         if uncounted:
             from hadoctor.engine.run import with_uncounted
 

@@ -169,7 +169,7 @@ def diagnose(
         verbose=verbose,
         probe=probe,
     )
-    options = with_diagnosis_paths(options, elsewhere=bool(bundles or on))
+    options = with_diagnosis_paths(options, is_other_host=bool(bundles or on))
     allowed = [_parse_disruption(word) for words in allow or () for word in words.split(",")]
     if stop_cluster is not None and not fix_cluster:
         fail("--stop-cluster needs --fix-cluster", Exit.USAGE)

@@ -216,7 +216,7 @@ def _generate(
         _print_differences(generated.files, options.diff)
     files = {**generated.files, DESCRIPTION_FILE: description_text.text.encode()}
     # These are the findings that the description or --allow has accepted.
-    for reported in generated.chosen:
+    for reported in generated.accepted_findings:
         print_text(f"chosen: {reported.code} {reported.finding.message}")
     _write_or_list(
         partial(_write_files, files, cluster, description_text, options.authkey),
@@ -300,10 +300,10 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
         say(broken)
     if generated.broken:
         sys.exit(Exit.INTERNAL)
-    for reported in generated.refused:
+    for reported in generated.blocking_findings:
         why = f" ({reported.finding.why})" if reported.finding.why else ""
         print_text(printable(f"{reported.code}: {reported.finding.message}{why}"), sys.stderr)
-    codes = sorted({reported.code for reported in generated.refused})
+    codes = sorted({reported.code for reported in generated.blocking_findings})
     if codes and ask:
         from hadoctor.cli.generate_folder import confirm
 

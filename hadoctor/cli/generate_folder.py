@@ -70,8 +70,8 @@ def write_folder(
             if old_conf := existing.get(CONF):
                 wanted[CONF] = raise_config_version(wanted[CONF], old_conf)
             changes = plan_changes(existing, wanted, old_manifest)
-            if changes.foreign:
-                names = ", ".join(sorted(changes.foreign))
+            if changes.conflicting:
+                names = ", ".join(sorted(changes.conflicting))
                 raise FolderError(
                     f"{folder}: {names}: changed since hadoctor wrote it; nothing was written. --diff"
                     f" {folder} shows the differences; remove it there, or choose another folder",
@@ -87,7 +87,8 @@ def write_folder(
                 os.unlink(name, dir_fd=folder_fd)
             _write_file(folder_fd, MANIFEST_NAME, manifest(wanted), 0o644)
             messages = [
-                f"{name}: no longer needed, but changed since: kept" for name in changes.left
+                f"{name}: no longer needed, but changed since: kept"
+                for name in changes.obsolete_but_edited
             ]
             if key and AUTHKEY not in existing:
                 _write_file(folder_fd, AUTHKEY, os.urandom(256), 0o400)

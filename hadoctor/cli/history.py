@@ -111,9 +111,9 @@ def run_history(
     if not (inputs or on is not None or any(map(os.path.exists, _CLUSTER_NODE_PATHS))):
         fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
     logs = read_logs(inputs, on, period)
-    history_report = _find_incidents(logs, period)._replace(chosen=incident)
+    history_report = _find_incidents(logs, period)._replace(chosen_number=incident)
     count = len(history_report.history.incidents)
-    if history_report.chosen > count:
+    if history_report.chosen_number > count:
         fail(f"there is no incident {incident}: found {count}", Exit.USAGE)
     render_history(
         options.format, history_report, sys.stdout, color=use_color(options.color), verbose=verbose

@@ -115,7 +115,7 @@ class Collector:
         from hadoctor.collect.probe.node import ask
 
         world = Machine(one_look=True)
-        run_probes = partial(ask, world, sending=self.options.probe, meanwhile=self._preload)
+        run_probes = partial(ask, world, sending=self.options.probe, while_waiting=self._preload)
         if progress:
             with counting_progress() as advance:
                 probed = run_probes(advance)
@@ -299,9 +299,9 @@ def with_comparisons(
     the program if they cannot be compared."""
     snapshots = diagnosis.snapshots
     nodes = (member.facts.get(NodeSnapshot) for member in snapshots.members)
-    # `written` is only set for a snapshot that was loaded from a file of saved facts.
+    # `file_content` is only set for a snapshot that was loaded from a file of saved facts.
     if not snapshots.live and not all(
-        isinstance(node, NodeSnapshot) and node.written for node in nodes
+        isinstance(node, NodeSnapshot) and node.file_content for node in nodes
     ):
         fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
     try:

@@ -268,10 +268,10 @@ class Options(NamedTuple):
 DEFAULT_OPTIONS = Options()
 
 
-def with_diagnosis_paths(options: Options, *, elsewhere: bool) -> Options:
+def with_diagnosis_paths(options: Options, *, is_other_host: bool) -> Options:
     """Returns the options with the paths at which `diagnose` looks for a settings file. If the cluster is
-    `elsewhere`, there are none: settings next to this node's corosync.conf do not apply to it."""
-    return options._replace(paths=() if elsewhere else DEFAULT_PATHS)
+    `is_other_host`, there are none: settings next to this node's corosync.conf do not apply to it."""
+    return options._replace(paths=() if is_other_host else DEFAULT_PATHS)
 
 
 # `--target corosync=3.1` or `--target sles16`: the releases to check for.

@@ -151,7 +151,7 @@ class JobRun:
         session, failed, interrupted = self._sessions[self._job.node], False, False
         with DeferSignals() as signals:
             try:
-                with signals.shield():
+                with signals.deferring():
                     result = session.begin(work)
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
@@ -170,7 +170,7 @@ class JobRun:
                 why, interrupted = str(error), True
             # The node waits for a decision: an empty string keeps the change, and a reason rolls it back.
             # None also rolls it back, and stands for an interruption or a missing confirmation.
-            with signals.shield(check=False):
+            with signals.deferring(check=False):
                 if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
                     result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
                 elif result.status is Status.WAITING:
@@ -247,7 +247,7 @@ class JobRun:
     def _unaccepted_losses(self) -> list[LiveLoss]:
         """Returns the losses beyond those that the user has accepted. They are measured only once."""
         if self._losses is None and self._baseline:
-            lasting = frozenset(self._job.prediction.lasting)
+            lasting = frozenset(self._job.prediction.lasting_losses)
             self._losses = self._baseline.losses(Approval(self._job.disruption, lasting))
         return self._losses or []
 

@@ -239,7 +239,9 @@ class RepairPlanner:
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
         upgrade_targets = parse_targets(collector.options.target) if preparations else None
         for_node = partial(
-            plan_remote_node, selected=bool(self.collector.options.select), future=upgrade_targets
+            plan_remote_node,
+            selected=bool(self.collector.options.select),
+            upgrade_to=upgrade_targets,
         )
         with ThreadPoolExecutor() as pool:
             futures = {

@@ -341,7 +341,7 @@ class _UndoRun:
         if outcome.state is RunState.REFUSED:
             raise RefusedError(outcome.why)
         worse = describe_losses(
-            baseline.losses(Approval(disruption, frozenset(prediction.lasting)))
+            baseline.losses(Approval(disruption, frozenset(prediction.lasting_losses)))
         )
         report_outcome(
             item, outcome.why, worse, undone=outcome.state is RunState.UNDONE, skipped=skipped

@@ -417,6 +417,7 @@ def _sending_nodes(members: Sequence[Member]) -> frozenset[str]:
     """Returns the nodes outside the ring from whose corosync packets arrive."""
     paths = (member.facts.get(PacketPaths) for member in members)
     trails = (trail for fact in paths if isinstance(fact, PacketPaths) for trail in fact.trails)
+    # `astray` has the packets that the peer sends to a port or address that this node does not use.
     return _hosts(
         [trail.name for trail in trails if not trail.member and (trail.arrived or trail.astray)]
     )
@@ -500,6 +501,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     # The quorate partition acts for the cluster, and its DC knows best.
     states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
     member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     busy = state.at_work or any(resource.changing for resource in state.resources)
     incident = account.incident
     if incident and account.history and not busy:
@@ -564,7 +566,7 @@ def _silent_members(member: Member) -> list[str]:
     running, knet = member.facts.get(RunningMap), member.facts.get(KnetLinks)
     if not (isinstance(running, RunningMap) and isinstance(knet, KnetLinks)):
         return []
-    silent = {link.nodeid for link in knet.links} - knet.reached
+    silent = {link.nodeid for link in knet.links} - knet.connected_nodeids
     return [node.name for node in running.nodes if node.nodeid in silent & running.joined]
 
 

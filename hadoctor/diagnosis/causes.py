@@ -49,7 +49,7 @@ def group_by_cause(
         # The consequences are listed with the most severe first, and comparisons before the findings of
         # single nodes.
         tree.parents,
-        key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares),
+        key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares_nodes),
     ):
         consequences_by_root.setdefault(placed[tree.root(parent)].key, []).append(placed[parent])
     scored = []
@@ -80,7 +80,7 @@ def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     elsewhere = (
         finding.named
         and (on_peer or finding.role.shows & ON_NAMED_NODES)
-        and not finding.role.compares
+        and not finding.role.compares_nodes
     )
     return finding.named if elsewhere else finding.on
 
@@ -123,7 +123,7 @@ def _blames_named_node(root: LocatedFinding, roster: Roster) -> bool:
     either, weaker evidence is enough: one failed link, or packets that several other nodes drop."""
     if len(root.named) != 1:
         return False
-    shows, several = root.role.shows, len(root.on) > 1 and not root.role.compares
+    shows, several = root.role.shows, len(root.on) > 1 and not root.role.compares_nodes
     if several and shows & PEER_SYMPTOMS:
         return True
     weak_evidence = shows == Condition.LINK_DOWN or (several and bool(shows & Condition.CUT_OFF))
@@ -212,7 +212,7 @@ class CauseTree:
         # Then come the causes on the same node, except for a comparison that shows trouble between nodes.
         # Then those on any node that reports the same cluster-wide symptom, and last those on the network
         # paths.
-        if not (peer_conditions and symptom.role.compares):
+        if not (peer_conditions and symptom.role.compares_nodes):
             yield from self._local_causes(symptom, possible, symptom.on)
         if possible and symptom.role.shows & CLUSTER_WIDE:
             everywhere = symptom.on.union(*(same.on for same in self._by_key[symptom.key]))
@@ -250,7 +250,7 @@ class CauseTree:
         }
         if symptom.role.shows & PEER_SYMPTOMS:
             # A comparison must be on the paths of such a symptom, which `causes_on_paths` tests.
-            local = {n: cause for n, cause in local.items() if not cause.role.compares}
+            local = {n: cause for n, cause in local.items() if not cause.role.compares_nodes}
         about = symptom.reported.finding.about
         several_links = sum(component.kind is ThingKind.LINK for component in about) > 1
         fitting = []
@@ -314,7 +314,10 @@ def _prevents_fencing(finding: LocatedFinding) -> bool:
     """Returns whether a finding says that fencing cannot work now, for the nodes that it names or for all."""
     role, reported = finding.role, finding.reported
     return (
-        bool((role.shows | role.certain) & (Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED))
+        bool(
+            (role.shows | role.certain_effects)
+            & (Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED)
+        )
         # A network that is cut makes fencing fail only as one of many consequences.
         and not role.causes & UNOBSERVABLE
         and reported.severity is Severity.ERROR
@@ -354,13 +357,13 @@ def _can_explain(cause: LocatedFinding, symptom: LocatedFinding, shown: Conditio
     # If both show the same condition, the one with the better evidence explains the other.
     if shown_by_both := cause.role.shows & symptom.role.shows:
         effects = shown_by_both if cause.role.evidence > symptom.role.evidence else Condition.NONE
-    elif cause.role.compares and not shown & PEER_SYMPTOMS:
+    elif cause.role.compares_nodes and not shown & PEER_SYMPTOMS:
         # A difference between nodes explains a local symptom only if it causes that directly.
         effects = cause.role.causes
     else:
         effects = cause.role.effects
     if cause_report.severity < symptom_report.severity:
-        return bool(effects & shown & cause.role.certain)
+        return bool(effects & shown & cause.role.certain_effects)
     return bool(effects & shown) or is_selected(symptom_report, cause.role.explains)
 
 
@@ -413,7 +416,9 @@ def _measured_first(ranked: Sequence[_RankedCause]) -> list[_RankedCause]:
 def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
     """Returns whether `measured` is a present defect that can separate the nodes that `guess` is about."""
     role, reported = measured.role, measured.reported
-    separates = role.certain & _SEPARATING or (is_measured(reported) and role.causes & _SEPARATING)
+    separates = role.certain_effects & _SEPARATING or (
+        is_measured(reported) and role.causes & _SEPARATING
+    )
     nodes = guess.on.union(guess.named, *(guess.paths.pairs if guess.paths else ()))
     links = _link_names(measured)
     return bool(
@@ -451,7 +456,7 @@ def _contributes_to(
         return False
     if _is_bad_path(symptom_root):
         return bool(
-            root.role.certain & _PATH_CONDITIONS and root.on & symptom_root.on
+            root.role.certain_effects & _PATH_CONDITIONS and root.on & symptom_root.on
         ) and _has_equally_severe_effect(candidate, symptom_root)
     same_subject = related(root.reported.finding.about, symptom_root.reported.finding.about)
     if symptom_root.role.shows & Condition.CUT_OFF:
@@ -501,7 +506,7 @@ def _is_only_on_failing_nodes(
         # The error is only on nodes with the symptom, and at least one examined node is free of that.
         root.on <= symptom.on < frozenset(examined)
         and root.reported.severity >= symptom.reported.severity
-        and bool(root.role.certain & shown)
+        and bool(root.role.certain_effects & shown)
         and not (root.role.shows or may_be_deliberate(root.reported))
     )
 
@@ -535,7 +540,7 @@ def _remote_cause_key(cause: LocatedFinding) -> tuple[bool, bool]:
     role = cause.role
     down = role.shows & (Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN)
     hangs = role.causes & (Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS)
-    return not (down or (hangs and not role.shows)), role.compares and bool(role.shows)
+    return not (down or (hangs and not role.shows)), role.compares_nodes and bool(role.shows)
 
 
 def _symptom_paths(symptom: LocatedFinding) -> frozenset[NodePath]:
@@ -568,7 +573,7 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
     """Returns whether `cause` can interrupt `path`, one of the paths of `symptom`."""
     if symptom.role.shows & Condition.QDEVICE_LOST:
         # Each node has its own connection to the quorum device.
-        return not cause.role.compares and cause.on <= symptom.named
+        return not cause.role.compares_nodes and cause.on <= symptom.named
     if len(path) == 1 and not symptom.named:
         # The symptom names no other node, so a cause on any node may explain it.
         return True
@@ -579,7 +584,7 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
         return path in cause.paths.pairs or (absent and path in cause.paths.separated)
     # A cause that names no peer cuts all paths of its node. One that names peers cuts only the paths to
     # them.
-    if cause.role.compares or not cause.named:
+    if cause.role.compares_nodes or not cause.named:
         return bool(cause.on & path)
     return cause.on <= path and path - cause.on <= cause.named
 

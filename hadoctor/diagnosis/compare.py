@@ -62,7 +62,7 @@ class SnapshotItem(NamedTuple):
         return self._replace(
             nature=max(self.nature, field.nature),
             topic=self.topic if field.topic is None else field.topic,
-            moves=self.moves or field.moves,
+            moves=self.moves or field.moves_with_resources,
         )
 
 
@@ -71,9 +71,9 @@ def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]
 
     A fact that was only partly collected is left out, as a field may have its default by mistake. So is the
     result of a measurement, unless its type declares what to compare."""
-    # `Gaps` lists the facts that were only partly collected. `written` is the JSON of saved facts.
+    # `Gaps` lists the facts that were only partly collected.
     gaps = node.facts.get(Gaps)
-    saved_facts = json.loads(node.written).get("facts", {}) if node.written else {}
+    saved_facts = json.loads(node.file_content).get("facts", {}) if node.file_content else {}
     for kind, fact in node.facts.items():
         probe = _probes_by_fact().get(kind)
         if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.of([kind])):
@@ -253,7 +253,9 @@ def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
     yield parent
     for path, entry in corosync.cmap.entries.items():
         # Items of the nature OWN are compared over time, but not between nodes.
-        nature = Nature.OWN if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
+        nature = (
+            Nature.NODE_SPECIFIC if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
+        )
         yield parent._replace(label=f"{CONF}, {path}", value=entry.text, nature=nature)
 
 
@@ -272,7 +274,7 @@ def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]
         # A locally administered MAC address is often chosen at random at each boot, so it is left out.
         # These second digits are those without the "local" bit (value 2).
         mac = interface.mac if interface.mac[1:2] in "014589cd" else None
-        per_node = item._replace(nature=Nature.OWN)
+        per_node = item._replace(nature=Nature.NODE_SPECIFIC)
         yield from _collection_items({"hardware address": mac}, per_node, Field("{}", partial=True))
         # The kernel generates dynamic IPv6 addresses, and replaces them from time to time.
         lasting = (

@@ -210,13 +210,13 @@ class CausalRole(NamedTuple):
     """The conditions that the finding causes or may cause."""
     effects: Condition = Condition.NONE
     """`causes`, plus the conditions that follow according to the graph."""
-    certain: Condition = Condition.NONE
+    certain_effects: Condition = Condition.NONE
     """The effects that are certain. Only these can explain a finding that is more severe than this one."""
     explains: Selector = ()
     """The findings that this finding explains, regardless of the graph."""
 
     @property
-    def compares(self) -> bool:
+    def compares_nodes(self) -> bool:
         """Returns whether the finding comes from a comparison of several nodes."""
         return self.evidence == COMPARED
 
@@ -224,7 +224,7 @@ class CausalRole(NamedTuple):
     def is_peer_symptom(self) -> bool:
         """Returns whether the finding is only one node's view of a defect that may be anywhere in the
         cluster."""
-        return not self.compares and bool(self.shows & PEER_SYMPTOMS)
+        return not self.compares_nodes and bool(self.shows & PEER_SYMPTOMS)
 
 
 def causal_role(reported: Reported) -> CausalRole:
@@ -314,7 +314,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             placed.append(
                 LocatedFinding(reported, finding_role, frozenset({roster.owner(at)}), named, paths)
             )
-    comparisons = [finding.reported for finding in placed if finding.role.compares]
+    comparisons = [finding.reported for finding in placed if finding.role.compares_nodes]
     for reported, blamed, paths in merge_measurements(measured, comparisons, roster):
         placed.append(
             LocatedFinding(reported, causal_role(reported), blamed, roster.named(reported), paths)
@@ -326,12 +326,12 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     not_on_all = [
         (number, finding)
         for number, finding in enumerate(placed)
-        if not finding.role.compares
+        if not finding.role.compares_nodes
         and finding.is_warning_or_error
         and reporters[finding.key] != all_nodes
     ]
     for number, finding in enumerate(placed):
-        if finding.role.compares:
+        if finding.role.compares_nodes:
             # A comparison blames the nodes that it names. If it names none, it blames the nodes that report
             # it if they are a minority, and otherwise all.
             minority = 2 * len(reporters[finding.key]) < len(all_nodes)

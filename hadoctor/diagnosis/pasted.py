@@ -82,7 +82,7 @@ NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this i
 
 def _reasons_for_doubt(parts: Sequence[ParsedPart]) -> Iterator[Input]:
     """Yields the files that give no finding, but do not show that all is well either."""
-    for path in dict.fromkeys(part.source.path for part in parts if part.cut):
+    for path in dict.fromkeys(part.source.path for part in parts if part.is_truncated):
         yield Input(path, "unknown", Alteration.CUT.value)
     if all(part.answers.log and not has_understood_line(part.answers.log) for part in parts):
         yield Input(parts[0].source.path, "unknown", NOT_UNDERSTOOD)
@@ -103,7 +103,7 @@ def _pasted_history(
         str(node.nodeid): node.label for node in configured if node.nodeid and node.is_identifiable
     }
     logs = (node.facts.get(Log) for node in nodes)
-    complete = not any(part.cut for part in parts) and not any(
+    complete = not any(part.is_truncated for part in parts) and not any(
         may_hide_events(complaint)
         for log in logs
         if isinstance(log, Log)

@@ -101,7 +101,7 @@ class ParsedPart(NamedTuple):
     """The text of the part, with its file and its reader."""
     answers: PartData
     """The data that the reader has extracted from the text."""
-    cut: bool = False
+    is_truncated: bool = False
     """Whether lines of its file were cut off or left out."""
 
     @property
@@ -526,7 +526,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     restored = restored_lines(data)
     cut = lost or Alteration.CUT in restored.alterations
     parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
-    parts: Sequence[ParsedPart | Input] = [part._replace(cut=cut) for part in parsed]
+    parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
     return parts or [
         Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
     ]

@@ -227,10 +227,10 @@ class SuspectFinder:
         nodes = frozenset(cause.finding.on) or self._roster.named(cause.finding)
         # A finding that shows no condition, or that causes one, is itself the reason. A comparison of nodes
         # is not: it may find the broken path, but not what broke it.
-        explained = not root.shows or bool(root.causes and not root.compares)
+        explained = not root.shows or bool(root.causes and not root.compares_nodes)
         # Trouble between nodes may come from a change on any node, unless the root finding is a plain
         # defect on one of several examined nodes.
-        anywhere = shows & PEER_SYMPTOMS and (self._alone or root.shows or root.compares)
+        anywhere = shows & PEER_SYMPTOMS and (self._alone or root.shows or root.compares_nodes)
         return _Problem(
             shows,
             dependencies_of_cause(cause, (member.facts for member in self._members)),

@@ -163,10 +163,12 @@ class Judge:
         return redact_finding(finding)
 
     def without_ignored(self, findings: list[Reported], group: Group) -> list[Reported]:
-        """Returns the findings without those that the settings ignore, and those that `Subject.keeps`
-        rejects, as for an excerpt."""
-        for keeps in filter(None, (member.keeps for member in group.members)):
-            findings = [reported for reported in findings if keeps(reported.code, reported.finding)]
+        """Returns the findings without those that the settings ignore, and those that
+        `Subject.is_valid_finding` rejects, as for an excerpt."""
+        for is_valid in filter(None, (member.is_valid_finding for member in group.members)):
+            findings = [
+                reported for reported in findings if is_valid(reported.code, reported.finding)
+            ]
         return [reported for reported in findings if not self.settings.ignores(reported)]
 
 

@@ -162,7 +162,7 @@ def _read_again(subject: Subject, targets: Targets) -> Subject | None:
     )
     if not isinstance(new, Subject):
         return None
-    if isinstance(old := subject.facts.get(Pacemaker), Pacemaker) and old.partial:
+    if isinstance(old := subject.facts.get(Pacemaker), Pacemaker) and old.is_partial:
         new = as_partial(new)
     facts, new_targets = new.facts.merged(subject.facts), new.targets or targets
     return subject._replace(facts=facts, targets=new_targets, saved="", parts=new.parts)

@@ -30,7 +30,7 @@ class Nature(IntEnum):
 
     SETTING = 0
     """Equal on all nodes, and from day to day."""
-    OWN = 1
+    NODE_SPECIFIC = 1
     """Different on each node but constant over time, such as the host name."""
     STATE = 2
     """The health of the node. A difference is the result of a fault, not its cause."""
@@ -51,7 +51,7 @@ class Field(NamedTuple):
     field of the record, it receives the whole record."""
     partial: bool = False
     """Whether the collection may be incomplete, so that a missing entry proves nothing."""
-    moves: bool = False
+    moves_with_resources: bool = False
     """Whether resources add entries on the node where they run, so that these entries move between
     nodes."""
 

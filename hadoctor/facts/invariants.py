@@ -165,7 +165,7 @@ def _corosync_members(facts: Facts) -> Results:
         for peer in membership.absent:
             text = f"{peer.name} is not a member"
             yield Breach(text, membership.origin, _NODE_GONE, (node(peer.name),))
-        if membership.lacking:
+        if membership.unattributed_votes:
             yield Breach("a node is missing", membership.origin, _NODE_GONE)
 
 
@@ -183,6 +183,7 @@ def _pacemaker_members(facts: Facts) -> Results:
         return
     if cluster.starting:
         return
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.dc and "dc" not in cluster.unshown:
         yield Breach("Pacemaker has no designated controller (DC)", CRM_MON, Condition.NO_DC)
         return
@@ -201,6 +202,7 @@ def _pacemaker_members(facts: Facts) -> Results:
         elif connections.get(state.name) in wanted and not _resources_off(cluster):
             connection = resources(connections[state.name])
             text = f"the remote node {state.name} is not connected"
+            # `at_work` means that Pacemaker is still starting or stopping resources.
             if cluster.at_work and not state.unclean:
                 yield gaps.IN_TRANSITION
             else:
@@ -289,7 +291,7 @@ def _links(facts: Facts) -> Results:
         others = (entry for entry in running.nodes if entry != running.own)
         expected |= {(entry.nodeid, n) for entry in others for n in own & running.addresses(entry)}
     for nodeid, number in sorted(expected - up):
-        if nodeid in (running.joined or knet.reached):
+        if nodeid in (running.joined or knet.connected_nodeids):
             text = f"link {number} to {running.name(nodeid)} is down"
             yield Breach(text, command, explained_by, links(number), Severity.WARNING)
     for ring in rings.links:
@@ -526,7 +528,7 @@ def _failing_resources(facts: Facts) -> Results:
 def _logged_failures(log: Log, name: str) -> list[float]:
     return [
         event.time
-        for event in log.between(log.since)
+        for event in log.events_between(log.since)
         if event.kind == "fail-count" and event.values.get("resource") == name
         if event.values.get("value")
     ]
@@ -553,7 +555,7 @@ def _failing_nodes(facts: Facts) -> Results:
     for link in flapping(health.running, health.knet, log):
         text = f"link {link.state.link} to {link.name} went down {link.times} times"
         yield Breach(text, command, explained_by, links(link.state.link), Severity.WARNING)
-    losses = [event for event in log.between(log.since) if event.kind == "left"]
+    losses = [event for event in log.events_between(log.since) if event.kind == "left"]
     for entry in health.running.nodes:
         own = (item for item in losses if str(entry.nodeid) in item.values.get("id", "").split())
         times, age = _series([event.time for event in own], log)

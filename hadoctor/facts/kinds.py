@@ -134,7 +134,7 @@ class PacemakerFile(NamedTuple):
     """The `<cib>` element, if the XML has one."""
     batch: bool = False
     """Whether the session is input for `crm configure < FILE`."""
-    elsewhere: tuple[Span, ...] = ()
+    undefined_names: tuple[Span, ...] = ()
     """Names that a fragment uses but does not define: they may exist in the cluster."""
     copy_or_template_finding: Finding | None = None
     """Why the file cannot be loaded as it is: it is a template, or `source` had to be restored from it."""
@@ -150,7 +150,7 @@ class PacemakerFile(NamedTuple):
     """The settings that commands change in an existing corosync.conf, as a partial file."""
     unchecked: tuple[Unchecked, ...] = ()
     """Commands that change something that the text does not show."""
-    damage: tuple[Finding, ...] = ()
+    shell_syntax_findings: tuple[Finding, ...] = ()
     """Why a shell does not run the commands of this script as they were read."""
 
     def findings(self, topic: RefusalTopic) -> Iterator[Finding]:
@@ -161,7 +161,7 @@ class PacemakerFile(NamedTuple):
                     refusal.text,
                     refusal.at,
                     refusal.notes,
-                    blocks=Blocks.LOAD if refusal.refused else None,
+                    blocks=Blocks.LOAD if refusal.rejects_configuration else None,
                     data=ForOlderRelease("pacemaker") if refusal.is_valid_in_pacemaker_1 else None,
                 )
 
@@ -171,7 +171,9 @@ class PacemakerFile(NamedTuple):
         starts: list[int] = []
         ends: list[int] = []
         for start, end in sorted(
-            (refusal.at.start, refusal.at.end) for refusal in self.refusals if refusal.refused
+            (refusal.at.start, refusal.at.end)
+            for refusal in self.refusals
+            if refusal.rejects_configuration
         ):
             starts.append(start)
             # `ends` holds the furthest end so far. An empty place counts as one character.

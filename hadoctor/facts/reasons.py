@@ -68,7 +68,7 @@ class Reasons(NamedTuple):
     """The scheduler's answers for the resources of a cluster."""
 
     answers: Mapping[Question, SchedulerAnswer] = {}
-    unasked: str = ""
+    why_not_asked: str = ""
     """Why the questions that are not in `answers` were not put to the scheduler."""
     source: tuple[str, ...] = ()
     """The arguments with which `hadoctor why` examines the same cluster."""
@@ -79,7 +79,7 @@ class Reasons(NamedTuple):
         return NOT_SEARCHED
 
     def of(self, question: Question) -> SchedulerAnswer:
-        return self.answers.get(question, SchedulerAnswer(limit=self.unasked))
+        return self.answers.get(question, SchedulerAnswer(limit=self.why_not_asked))
 
 
 NOT_SEARCHED = Reasons()

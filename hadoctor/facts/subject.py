@@ -98,7 +98,7 @@ class Subject(NamedTuple):
     """Whether the corosync.conf of its cluster may have been left out of the run."""
     parts: tuple[Subject, ...] = ()
     """The other configurations in the same file."""
-    keeps: Callable[[str, Finding], bool] | None = None
+    is_valid_finding: Callable[[str, Finding], bool] | None = None
     """Returns whether a finding is valid, given its rule code and the finding, if the input is an excerpt
     or has alternatives."""
     example: str = ""

@@ -242,8 +242,10 @@ def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Ite
 
 def _omissions(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
     """Yields the location and reason of everything that the conversion leaves out."""
-    yield from ((refusal.at, refusal.text) for refusal in file.refusals if refusal.refused)
-    yield from ((at, f"'{at.text}' is not defined in this file") for at in file.elsewhere)
+    yield from (
+        (refusal.at, refusal.text) for refusal in file.refusals if refusal.rejects_configuration
+    )
+    yield from ((at, f"'{at.text}' is not defined in this file") for at in file.undefined_names)
     yield from ((at, "not converted: it contains a shell variable") for at in file.variables)
     yield from (
         (statement.at, f"not converted: {statement.why}") for statement in file.not_understood

@@ -52,9 +52,9 @@ from hadoctor.util.package_data import read_text
 class Generated(NamedTuple):
     files: dict[str, bytes]
     """File content by file name."""
-    chosen: tuple[Reported, ...]
+    accepted_findings: tuple[Reported, ...]
     """Findings that the description or --allow has accepted; a comment in the file mentions each."""
-    refused: tuple[Reported, ...]
+    blocking_findings: tuple[Reported, ...]
     """All other findings. If there are any, nothing may be written."""
     broken: tuple[str, ...] = ()
     """Why the files could not be checked."""
@@ -289,9 +289,9 @@ class FolderChanges(NamedTuple):
     """Files to write."""
     remove: tuple[str, ...]
     """Files from an earlier run that are no longer needed."""
-    left: tuple[str, ...]
+    obsolete_but_edited: tuple[str, ...]
     """Files that are no longer needed, but were changed since; they are kept."""
-    foreign: tuple[str, ...]
+    conflicting: tuple[str, ...]
     """Conflicting files, which hadoctor did not write or which were changed since."""
 
 

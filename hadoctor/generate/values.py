@@ -74,7 +74,7 @@ class Values:
 
     def report_value(self, path: Path, message: str) -> None:
         """Reports an invalid value."""
-        if not self.full:
+        if not self.has_too_many_errors:
             self._note(DescriptionProblem(*self._places.value(path), message))
 
     def report_key(self, path: Path, message: str) -> None:
@@ -82,18 +82,18 @@ class Values:
         self._note(DescriptionProblem(*self._places.key(path), message))
 
     @property
-    def full(self) -> bool:
+    def has_too_many_errors(self) -> bool:
         """Returns whether the maximum number of errors has been reached."""
         return len(self.problems) >= MAX_PROBLEMS
 
     def _note(self, problem: DescriptionProblem) -> None:
-        if problem not in self.problems and not self.full:
+        if problem not in self.problems and not self.has_too_many_errors:
             self.problems.append(problem)
 
     def keys(self, table: dict[str, Any], path: Path, known: tuple[str, ...]) -> None:
         """Reports each key of a table that is not in `known`."""
         for key in table:
-            if self.full:
+            if self.has_too_many_errors:
                 return
             if key not in known:
                 correct_key = _CORRECT_KEYS.get(key)

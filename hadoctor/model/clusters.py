@@ -438,7 +438,7 @@ def _shared_values(file: Corosync, labels: _NodeLabels) -> dict[Key, EffectiveVa
     values: dict[Key, EffectiveValue] = {}
     for path, entry in file.cmap.entries.items():
         option = entry.option
-        if option is None or option.dead or path.startswith("nodelist."):
+        if option is None or option.why_ignored or path.startswith("nodelist."):
             continue
         if option.path in _MAY_DIFFER or path.partition(".")[0] not in SHARED_SECTIONS:
             continue

@@ -70,7 +70,7 @@ class Option(NamedTuple):
     """The transports for which the option has an effect, separated by blanks; empty for all."""
     reloadable: bool = False
     """Whether `corosync-cfgtool -R` applies a change."""
-    dead: str = ""
+    why_ignored: str = ""
     """Why the daemon accepts the option but ignores it; empty if it has an effect."""
     source: str = ""
     """The source of the information: a manual page, or the daemon itself."""
@@ -82,13 +82,15 @@ class Option(NamedTuple):
 
     def works_with(self, transport: str) -> bool:
         """Returns whether corosync uses the option with this transport."""
-        return not self.dead and (not self.transports or transport in self.transports.split())
+        return not self.why_ignored and (
+            not self.transports or transport in self.transports.split()
+        )
 
     @property
     def key(self) -> str:
         return self.path.rpartition(".")[2]
 
-    def known_to(self, target: Target) -> bool:
+    def applies_to(self, target: Target) -> bool:
         """Returns whether this row applies to the target release."""
         return (not self.since or target.since(self.since)) and (
             not self.until or target.before(self.until)

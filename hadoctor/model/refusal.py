@@ -98,7 +98,7 @@ class ConfigRefusal(NamedTuple):
         return not one_letter_apart and sorted(written) != sorted(known)
 
     @property
-    def refused(self) -> bool:
+    def rejects_configuration(self) -> bool:
         """Returns whether the configuration is rejected, rather than stored without this part."""
         return self.stage is not RefusalStage.LOSS
 

@@ -59,9 +59,9 @@ class CorosyncChange(NamedTuple):
     new: Entry | None
     at: Span
     """The place in the new file; for a removal, the place in the old file."""
-    needs: Needs
+    required_action: Needs
     why: str = ""
-    """The reason for `needs`, if there is a special one."""
+    """The reason for `required_action`, if there is a special one."""
     fails_reload: bool = False
     """Whether corosync rejects the whole reload because of this change."""
 
@@ -219,8 +219,8 @@ class _Comparison:
         option, link = entry.option, _link_number(key)
         if option is None or key == "totem.cluster_uuid":
             return Needs.NOTHING, "corosync does not use this key"
-        if option.dead:
-            return Needs.NOTHING, option.dead
+        if option.why_ignored:
+            return Needs.NOTHING, option.why_ignored
         if not any(option.works_with(file.transport) for file in (self.old, self.new)):
             return Needs.NOTHING, f"it has no effect with {self.new.transport}"
         if key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS):

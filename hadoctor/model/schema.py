@@ -19,7 +19,7 @@ class Schema:
 
     def __init__(self, target: Target) -> None:
         self.target = target
-        self.options = {option.path: option for option in OPTIONS if option.known_to(target)}
+        self.options = {option.path: option for option in OPTIONS if option.applies_to(target)}
         self._keys: dict[str, list[str]] = {}
         self._sections_by_key: dict[str, list[str]] = {}
         for option in self.options.values():

@@ -62,16 +62,16 @@ def apply(
                 entry = _run_steps(journal, repair, entry, signals)
                 why = verify()
                 failed = bool(why)
-                with signals.shield():
+                with signals.deferring():
                     entry = journal.get(entry.identity) or entry
                     if not why and entry.state is EntryState.APPLIED:
                         return ApplyResult(journal.save(entry._replace(state=EntryState.KEPT)))
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
-            with signals.shield(check=False):
+            with signals.deferring(check=False):
                 return ApplyResult(_roll_back(journal, entry.identity, why, failed=failed), why)
         except BaseException as error:
-            with signals.shield(check=False):
+            with signals.deferring(check=False):
                 _roll_back(journal, entry.identity, f"{type(error).__name__}: {error}")
             raise
         finally:
@@ -84,7 +84,7 @@ def _run_steps(
 ) -> JournalEntry:
     executor = Executor(journal, entry.identity)
     for number, step in enumerate(repair.steps):
-        with signals.shield():
+        with signals.deferring():
             record = executor.prepare(step, number)
             # On disk before the step begins, so that it can be undone whatever happens.
             entry = journal.save(entry._replace(records=(*entry.records, record)))
@@ -108,7 +108,7 @@ class StoppedError(Exception):
 
 
 class DeferSignals:
-    """Turns a signal into an exception, so that a repair can be rolled back first. Inside `shield` the
+    """Turns a signal into an exception, so that a repair can be rolled back first. Inside `deferring` the
     signal is deferred, so that no command is left running."""
 
     NUMBERS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
@@ -139,7 +139,7 @@ class DeferSignals:
             raise StoppedError(f"ended by {signal.Signals(number).name}")
 
     @contextlib.contextmanager
-    def shield(self, *, check: bool = True) -> Iterator[None]:
+    def deferring(self, *, check: bool = True) -> Iterator[None]:
         """Defers signals. At the end, raises StoppedError for a deferred one if `check` is true."""
         self._shielded = True
         try:

@@ -76,7 +76,7 @@ def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> DrillPreview
         except BusyError:
             return DrillPreview(program, ClusterState(""), busy=True)
         state = state_after_loss(after.state, node, pacemaker)
-        search = partial(find_reasons, scheduler, Situation(pacemaker, after.cib), gone=node)
+        search = partial(find_reasons, scheduler, Situation(pacemaker, after.cib), lost_node=node)
         missing = explain_stopped(find_stopped(before, state, pacemaker), state, pacemaker, search)
     return DrillPreview(
         program, before, find_moves(before, after.state, pacemaker), missing, settles=after.finished
@@ -395,14 +395,14 @@ class _Drill:
         self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
-            with signals.shield():
+            with signals.deferring():
                 result = self.session.begin(standby_repair(node), int(self.plan.limit) + MARGIN)
             abort = self._run_standby() if result.status is Status.WAITING else result.why
         except StoppedError as error:
             abort = str(error)
         if result.status is Status.UNCHANGED:
             return self.outcome._replace(refused=abort)
-        with signals.shield(check=False):
+        with signals.deferring(check=False):
             if stuck := self._end_standby(result, abort or END_REASON):
                 return self.outcome._replace(stuck=stuck)
         if abort:

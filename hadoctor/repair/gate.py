@@ -132,7 +132,7 @@ class Gate:
         """Judges the next steps. Later ones may bring back a link or a replica, but not a member."""
         prediction = self._simulate(lambda simulation: simulation.tasks(tasks), _FATAL, undoing)
         # A node that was alone before a repair is alone again after its undo.
-        alone = () if undoing else sorted(prediction.alone)
+        alone = () if undoing else sorted(prediction.isolated_nodes)
         objections = (f"{name} would not join the other nodes" for name in alone)
         return prediction._replace(objections=(*prediction.objections, *objections))
 
@@ -243,7 +243,7 @@ def _changes_cib(command: Argv) -> bool:
 
 def _harm(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
     """Yields an objection if a loss of a `refused` kind remains at the end of the change."""
-    if texts := describe_losses(loss for loss in prediction.lasting if loss.kind in refused):
+    if texts := describe_losses(loss for loss in prediction.lasting_losses if loss.kind in refused):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
 
 

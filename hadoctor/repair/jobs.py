@@ -278,14 +278,14 @@ def plan_remote_node(
     settings: Settings,
     *,
     selected: bool = False,
-    future: Targets | None = None,
+    upgrade_to: Targets | None = None,
 ) -> Plan | None:
     """Plans for one node, or returns None if it no longer answers.
 
     `codes` are the causes that the cluster's diagnosis found on it; others follow from faults elsewhere.
-    `selected` means that the user asked for these rules. `future` is the distribution to prepare for."""
+    `selected` means that the user asked for these rules. `upgrade_to` is the distribution to prepare for."""
     alone = diagnose(local_snapshots(result.node, targets), rules, settings)
-    report = with_upgrade(alone.report, future, rules, settings) if future else alone.report
+    report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
     try:
         planned = _plan_remotely(result, report, alone.facts, targets, codes)
     except LostError:

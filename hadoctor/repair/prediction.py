@@ -268,7 +268,7 @@ class QuorumModel:
             return False
         for edit in find_changes(old, new):
             affects_either = edit.key == NODE_PATH and edit.node in (name, other)
-            if affects_either or (edit.needs is Needs.FULL_STOP and not edit.by_name):
+            if affects_either or (edit.required_action is Needs.FULL_STOP and not edit.by_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
         if new.crypto.on and self._file(name, key) != self._file(other, key):
@@ -293,7 +293,7 @@ class QuorumModel:
     def _runs_with(self, name: str, conf: Corosync) -> bool:
         old = self._running_conf(name, conf)
         return old is None or all(
-            edit.needs < Needs.ROLLING_RESTART for edit in find_changes(old, conf)
+            edit.required_action < Needs.ROLLING_RESTART for edit in find_changes(old, conf)
         )
 
     def _running_conf(self, name: str, template: Corosync) -> Corosync | None:
@@ -337,12 +337,12 @@ class Prediction(NamedTuple):
     lines: tuple[str, ...] = ()
     losses: frozenset[LiveLoss] = frozenset()
     """The losses at any time during the change."""
-    lasting: tuple[LiveLoss, ...] = ()
+    lasting_losses: tuple[LiveLoss, ...] = ()
     """The losses that remain at its end."""
     objections: tuple[str, ...] = ()
     applies: bool = True
     """Whether the rollout's requirements hold. If not, another rollout of the procedure may apply."""
-    alone: frozenset[str] = frozenset()
+    isolated_nodes: frozenset[str] = frozenset()
     """The nodes that start corosync, but do not join the others."""
     joining: frozenset[str] = frozenset()
     """The nodes that gain members."""
@@ -386,7 +386,7 @@ class Simulation:
             frozenset({*self._losses, *lasting}),
             tuple(lasting),
             tuple(dict.fromkeys(self._objections)),
-            alone=frozenset(self._alone),
+            isolated_nodes=frozenset(self._alone),
             joining=frozenset(
                 name for name, node in nodes.items() if node.members > old[name].members
             ),

@@ -34,7 +34,7 @@ class ShownFinding(NamedTuple):
 
     reported: Reported
     covered: tuple[Reported, ...] = ()
-    old: bool = False
+    is_for_corosync_2: bool = False
     """Whether it shows that the whole file was written for corosync 2."""
     repeats: tuple[Span, ...] = ()
     """The locations of the same finding in other files."""
@@ -296,7 +296,7 @@ class ReleaseNames(NamedTuple):
     new: str
     details: str
     """The option that shows each finding."""
-    intended: str = ""
+    target_hint: str = ""
     """A suffix for the message "is for corosync 2", with the option that checks the file for that
     release."""
 
@@ -328,13 +328,13 @@ def _program(reported: Reported) -> str:
 
 
 def mark_upgrades(
-    findings: Sequence[Reported], targets: Targets, *, least: int
+    findings: Sequence[Reported], targets: Targets, *, min_findings: int
 ) -> tuple[Reported, ...]:
     """Returns the findings, with `upgrade` set on those that only apply to newer releases.
 
     A rule marks such a finding with `ForOlderRelease`. The flag is only set if some finding proves that a
     file in the same folder was written for the older release, and if the user has not chosen a release with
-    --target. A program needs at least `least` such findings, as fewer are not worth combining."""
+    --target. A program needs at least `min_findings` such findings, as fewer are not worth combining."""
 
     def key(reported: Reported) -> tuple[str, str]:
         return os.path.dirname(reported.finding.at.source.name), _program(reported)
@@ -356,7 +356,7 @@ def mark_upgrades(
     numbers = Counter(map(_program, filter(is_dated, findings)))
     return tuple(
         reported._replace(upgrade=True)
-        if is_dated(reported) and numbers[_program(reported)] >= least
+        if is_dated(reported) and numbers[_program(reported)] >= min_findings
         else reported
         for reported in findings
     )
@@ -367,7 +367,7 @@ def omit_upgrade_findings(
 ) -> tuple[tuple[Reported, ...], str]:
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
     if any. This is used for files whose findings do not count."""
-    flagged = mark_upgrades(findings, targets, least=1)
+    flagged = mark_upgrades(findings, targets, min_findings=1)
     upgrades = [
         reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO
     ]

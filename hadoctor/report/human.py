@@ -83,7 +83,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     if report.searched and not infos:
         from hadoctor.report.fold import mark_upgrades, omit_upgrade_findings
 
-        findings = mark_upgrades(findings, report.targets, least=2)
+        findings = mark_upgrades(findings, report.targets, min_findings=2)
         uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
     folded = _fold_unless_full(findings, options)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
@@ -144,7 +144,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     if options.verbose:
         yield from skipped_lines(report)
     has_chosen_release = report.upgrade or report.targets.corosync.origin == "chosen"
-    if not has_chosen_release and any(entry.old for entry in folded):
+    if not has_chosen_release and any(entry.is_for_corosync_2 for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
     in_list = counted_in_full < len(counted_entries) or uncounted_in_full < len(merged_uncounted)
@@ -223,7 +223,7 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
         )
         # The last character of `new` is its major version: "is for corosync 2, not 3".
         phrase = f"{names} {'is' if len(paths) == 1 else 'are'} for {releases.old}, not {releases.new[-1]}"
-        yield [HANG, ("warning", phrase), ("plain", releases.intended)]
+        yield [HANG, ("warning", phrase), ("plain", releases.target_hint)]
     more = len(lines) - MAX_REJECTED_FILES
     # A single file over the limit is named, as counting it would take a line too.
     named = MAX_REJECTED_FILES if more > 1 else len(lines)

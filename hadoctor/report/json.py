@@ -396,9 +396,9 @@ class JsonLinesWriter:
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self._early: set[Hashable] = set()
-        """The keys of the findings that `early` has written."""
+        """The keys of the findings that `write_findings` has written."""
 
-    def early(self, findings: list[Reported]) -> None:
+    def write_findings(self, findings: list[Reported]) -> None:
         """Writes findings while the run is still going on."""
         self._findings(findings)
         self._early.update(map(duplicate_key, findings))

@@ -37,6 +37,7 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
 def lines(answer: WhyAnswer) -> Iterator[Line]:
     """Yields the answer for the terminal: the state, each claim with its reasons and remedies, and the
     notes."""
+    # `well` means that the resource or node is as it should be.
     style = "good" if answer.well else "error"
     repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:

@@ -172,6 +172,7 @@ def _running_instances(state: ClusterState) -> _Instances:
 
 def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByResource:
     """Returns the instances by primitive, with the guest nodes of bundles replaced by their hosts."""
+    # `around` is the kind of container that the resource is in: group, clone or bundle.
     bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
     placement: dict[str, dict[str, bool]] = {}
     hosts = {}

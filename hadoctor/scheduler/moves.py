@@ -76,6 +76,7 @@ def active_nodes(
 
 def guest_node_name(resource: ResourceState) -> str:
     """Returns the name of the guest node in a bundle's container; empty for any other resource."""
+    # `around` is the kind of container that the resource is in: group, clone or bundle.
     match = resource.around == "bundle" and _CONTAINER.fullmatch(
         resource.id, len(resource.parents[0])
     )

@@ -62,10 +62,10 @@ class HereDocument(NamedTuple):
 
 
 class SimpleCommand:
-    """A simple command. `lead` is its start including the prompt and keywords such as `if`."""
+    """A simple command. `start_with_prompt` is its start including the prompt and keywords such as `if`."""
 
-    def __init__(self, lead: int, start: int, end: int) -> None:
-        self.lead, self.start, self.end = lead, start, end
+    def __init__(self, start_with_prompt: int, start: int, end: int) -> None:
+        self.start_with_prompt, self.start, self.end = start_with_prompt, start, end
         self.words: list[Word] = []
         self.redirections: list[tuple[str, Word]] = []
         self.document: HereDocument | None = None
@@ -96,7 +96,7 @@ class ShellStep(NamedTuple):
     """The operator before the node, such as `&&` or `|`."""
 
 
-class Damage(Enum):
+class ToleratedErrorKind(Enum):
     """Something that the parser forgives, but a shell does not. The value describes it to the user."""
 
     BLANK = "a blank after a backslash, so the line is not continued"
@@ -107,10 +107,10 @@ class Damage(Enum):
     MARKER = "blanks next to the end marker, so the here-document does not end"
 
 
-class Forgiven(NamedTuple):
+class ToleratedError(NamedTuple):
     """A place at which the parser has read what was meant, and not what a shell reads."""
 
-    damage: Damage
+    kind: ToleratedErrorKind
     start: int
     end: int
 
@@ -212,7 +212,7 @@ class Parser:
         """For each open construct, the keywords that close it."""
         self.comment_end = -1
         """The end of the last comment. To a shell, a CR there is part of the comment."""
-        self.forgiven: list[Forgiven] = []
+        self.tolerated_errors: list[ToleratedError] = []
         """The places that a shell would read in another way."""
 
     def _peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
@@ -233,7 +233,9 @@ class Parser:
             limit = min(self.end, self.at + 80)
             for match in _DAMAGE_IN_BLANKS.finditer(self.text, start, limit):
                 if match.start() < self.at:
-                    self.forgiven.append(Forgiven(Damage[match.lastgroup or ""], *match.span()))
+                    self.tolerated_errors.append(
+                        ToleratedError(ToleratedErrorKind[match.lastgroup or ""], *match.span())
+                    )
         return self.at < self.end
 
     def steps(self, *closers: str) -> list[ShellStep]:
@@ -277,7 +279,7 @@ class Parser:
         prompt = self._take(PROMPT) or (self.root and self._take(ROOT_PROMPT))
         # Before other words, or with `>`, the text may be valid shell syntax.
         if prompt and ">" not in prompt[0] and self._peek(re.compile(_CLUSTER_SHELL)):
-            self.forgiven.append(Forgiven(Damage.PROMPT, *prompt.span()))
+            self.tolerated_errors.append(ToleratedError(ToleratedErrorKind.PROMPT, *prompt.span()))
         return None
 
     def _comment(self) -> RawLine:
@@ -299,7 +301,9 @@ class Parser:
                 if line.strip() == document.marker:
                     if line.lstrip("\t" * document.indented).rstrip("\r\n") != document.marker:
                         end = start + len(line.rstrip("\r\n"))
-                        self.forgiven.append(Forgiven(Damage.MARKER, start, end))
+                        self.tolerated_errors.append(
+                            ToleratedError(ToleratedErrorKind.MARKER, start, end)
+                        )
                     break
                 start += len(line) - len(line.lstrip("\t")) if document.indented else 0
                 document.bits.extend(self._document_line(start, literal=document.literal))
@@ -394,7 +398,9 @@ class Parser:
                 assert match is not None
                 # After a sign, as in `@(a|b)`, it may be a pattern of bash.
                 if self.text[match.start() - 1] not in "@!?*+$":
-                    self.forgiven.append(Forgiven(Damage.PARENTHESIS, *match.span()))
+                    self.tolerated_errors.append(
+                        ToleratedError(ToleratedErrorKind.PARENTHESIS, *match.span())
+                    )
                 command.words.append([WordPart(WordPartKind.TEXT, *match.span())])
             else:
                 break
@@ -424,7 +430,9 @@ class Parser:
     def _word_part(self, match: re.Match[str], *, quoted: bool) -> WordPart:
         """Returns the part of a word for a match, and parses the commands of a substitution."""
         if match.lastgroup == "join" and "\r" in match[0]:
-            self.forgiven.append(Forgiven(Damage.CR, match.start() + 1, match.end() - 1))
+            self.tolerated_errors.append(
+                ToleratedError(ToleratedErrorKind.CR, match.start() + 1, match.end() - 1)
+            )
         if kind := _KIND_BY_GROUP.get(match.lastgroup or ""):
             return WordPart(kind, *match.span(), quoted)
         steps = self._body(")") if self.depth <= MAX_NESTING else []
@@ -435,7 +443,7 @@ class Parser:
         quote = self.text[start]
         closed = _QUOTED_STRINGS[quote].match(self.text, start, self.end)
         if closed is None or self._is_runaway_quote(closed):
-            self.forgiven.append(Forgiven(Damage.QUOTE, start, self.at))
+            self.tolerated_errors.append(ToleratedError(ToleratedErrorKind.QUOTE, start, self.at))
             return [WordPart(WordPartKind.STRAY, start, self.at)]
         if quote == "'":
             inside = [WordPart(WordPartKind.TEXT, self.at, closed.end() - 1, quoted=True)]

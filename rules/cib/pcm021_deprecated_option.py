@@ -56,6 +56,7 @@ def deprecated_option(pacemaker: Pacemaker) -> Findings:
         if definition is None and renamed_option and renamed_option.name == setting.name:
             # The target does not know the new name yet. Unless the target is pinned, the release of the DC
             # decides, if the CIB names it.
+            # `pinned` means that the user has asked for exactly this release.
             if target.pinned or (dc_release(pacemaker) or target.release) < release(
                 renamed_option.renamed
             ):

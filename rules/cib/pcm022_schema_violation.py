@@ -54,7 +54,7 @@ def _seemingly_empty_containers(pacemaker: Pacemaker) -> frozenset[int]:
     return frozenset(
         element.start
         for element in pacemaker.elements
-        if not pacemaker.sure
+        if not pacemaker.is_fully_parsed
         and element.tag in CONTAINERS
         and not any(child.tag in MEMBERS for child in element.children)
     )

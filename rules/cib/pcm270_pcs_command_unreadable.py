@@ -46,7 +46,7 @@ from hadoctor.rule import Findings, rule
 @rule("PCM270", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def pcs_command_unreadable(file: PacemakerFile) -> Findings:
     if file.notation == "pcs":
-        yield from file.damage
+        yield from file.shell_syntax_findings
         yield from file.findings(RefusalTopic.SYNTAX)
         yield from file.not_understood
         yield from file.unchecked

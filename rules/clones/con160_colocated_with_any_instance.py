@@ -48,7 +48,9 @@ from ._roles import tied_to_role
 
 @rule("CON160", severity=Severity.WARNING)
 def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top_level_resources):
+    if not pacemaker.is_fully_parsed or not any(
+        top.promotable for top in pacemaker.top_level_resources
+    ):
         return
     for pair in pacemaker.cached(colocation_pairs):
         follower, clone = pair.follower, pair.leader.top

@@ -60,7 +60,9 @@ from ._roles import tied_to_role
 
 @rule("CON161", severity=Severity.WARNING)
 def ordered_after_start(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top_level_resources):
+    if not pacemaker.is_fully_parsed or not any(
+        top.promotable for top in pacemaker.top_level_resources
+    ):
         return
     yield from _check_orders_after_start(pacemaker)
     if is_complete_configuration(pacemaker):

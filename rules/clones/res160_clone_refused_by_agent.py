@@ -42,7 +42,7 @@ from hadoctor.thing import resources
 
 @rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def clone_refused_by_agent(pacemaker: EachResource) -> Findings:
-    for service in pacemaker.services if pacemaker.sure else ():
+    for service in pacemaker.services if pacemaker.is_fully_parsed else ():
         clone, metadata = service.clone, service.agent_metadata
         # RES026 checks the clones of DRBD.
         if clone is None or metadata is None or is_agent(service, "ocf:linbit:drbd"):

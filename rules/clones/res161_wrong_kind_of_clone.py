@@ -50,7 +50,7 @@ from hadoctor.thing import resources
     covers=Condition.NOT_PROMOTABLE,
 )
 def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
-    if not pacemaker.sure:
+    if not pacemaker.is_fully_parsed:
         return
     for top in pacemaker.top_level_resources:
         primitives = list(top.primitives())

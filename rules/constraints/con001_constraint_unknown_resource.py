@@ -39,5 +39,5 @@ from hadoctor.rule import Findings, rule
 @rule("CON001", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def constraint_unknown_resource(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.CONSTRAINT)
-    for at in file.elsewhere:
+    for at in file.undefined_names:
         yield Unchecked(f"'{at.text}' is not defined here; it must exist in the cluster", at)

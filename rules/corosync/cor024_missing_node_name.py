@@ -69,6 +69,7 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 
+# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("COR024", severity=Severity.INFO, finds=Condition.OPTION_MISSING, noted=True)
 def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unknown) -> Findings:
     links = corosync.links if corosync.target.since("3.0") else ()

@@ -60,7 +60,7 @@ def obsolete_key(corosync: Corosync) -> Findings:
         option = entry.option
         if (
             option
-            and option.dead
+            and option.why_ignored
             and not option.transports
             and option.path not in REPORTED_ELSEWHERE
         ):
@@ -68,7 +68,7 @@ def obsolete_key(corosync: Corosync) -> Findings:
             yield Finding(
                 f"{entry.pair.key} has no effect" + (f" since corosync {since}" if since else ""),
                 at=entry.pair.span,
-                why=option.dead,
+                why=option.why_ignored,
                 severity=Severity.INFO if since else None,
                 data=Obsolete(entry.pair.key, since) if since else None,
                 fix=Fix(f"remove {entry.pair.key}", remove_keys(corosync, entry.path)),

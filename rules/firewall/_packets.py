@@ -17,8 +17,8 @@ from ._near_misses import NearMiss
 
 def obstacle_message(obstacle: FirewallObstacle) -> str:
     if obstacle.standing is Passage.ONLY_AS_REPLY:
-        return f"no rule accepts {obstacle.what}, except as replies"
-    return f"the firewall blocks {obstacle.what}"
+        return f"no rule accepts {obstacle.description}, except as replies"
+    return f"the firewall blocks {obstacle.description}"
 
 
 def obstacle_evidence(obstacle: FirewallObstacle, rules: RuleSet) -> Span:

@@ -100,7 +100,7 @@ def cluster_port_blocked(
         )
         return
     rules = crossing.rules
-    for name in unresolved_names(corosync, host) if rules.tables or rules.doubts else ():
+    for name in unresolved_names(corosync, host) if rules.tables or rules.why_incomplete else ():
         why = f"whether the firewall blocks '{name}': its address is unknown"
         yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
@@ -117,7 +117,7 @@ def cluster_port_blocked(
                 dropped = _is_seen_dropped(obstacle, packet_paths)
                 confirmed = dropped or _is_lost_one_way(obstacle, running, knet)
                 yield Finding(
-                    f"a rule may block {obstacle.what}: {obstacle.why}",
+                    f"a rule may block {obstacle.description}: {obstacle.why}",
                     at,
                     why=f"{outage}: " + (WHY_DROPPED if dropped else "this may be the cause"),
                     fix=guided("exempt these packets from the rule") if dropped else None,
@@ -126,7 +126,7 @@ def cluster_port_blocked(
                     data=obstacle,
                 )
             else:
-                yield Unchecked(f"whether a rule blocks {obstacle.what}: {obstacle.why}", at)
+                yield Unchecked(f"whether a rule blocks {obstacle.description}: {obstacle.why}", at)
         elif obstacle.standing is Passage.ONLY_AS_REPLY:
             yield Finding(
                 obstacle_message(obstacle),
@@ -166,6 +166,7 @@ def _is_lost_one_way(
 def _is_seen_dropped(obstacle: FirewallObstacle, packet_paths: PacketPaths | Unknown) -> bool:
     """Returns whether exactly these packets arrive at the interface, but none gets through the firewall."""
     paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails
+    # `passed` is the number of packets that got through the firewall.
     dropped_from = {
         (path.name, path.port) for path in paths if path.dropped >= MIN_PACKETS and not path.passed
     }

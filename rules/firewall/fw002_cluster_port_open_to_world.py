@@ -70,7 +70,7 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: FirewallContext) ->
         blocks_nodes = any(obstacles(crossing.rules, corosync, host))
         senders = "addresses outside the cluster" if blocks_nodes else "any address"
         yield Finding(
-            f"the firewall accepts {opening.what} from {senders}",
+            f"the firewall accepts {opening.description} from {senders}",
             evidence(opening.rule.place, opening.rule.text),
             why="encryption is off: anyone who can reach this port can impersonate a node",
             data=opening,

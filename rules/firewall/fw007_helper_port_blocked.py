@@ -97,7 +97,7 @@ def helper_port_blocked(
     for obstacle in obstacles_for(crossing.rules, packets):
         if obstacle.standing is Passage.BLOCKED:
             yield Finding(
-                f"the firewall blocks {obstacle.what} ({obstacle.service})",
+                f"the firewall blocks {obstacle.description} ({obstacle.service})",
                 obstacle_evidence(obstacle, crossing.rules),
                 why=f"{obstacle.service} does not work on this node",
                 about=affected_things(obstacle),

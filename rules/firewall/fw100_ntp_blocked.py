@@ -94,7 +94,7 @@ def ntp_blocked(clock: Clock, crossing: FirewallContext, interfaces: Interfaces)
     if sum(len(obstacle.packets) for obstacle in blocked) == len(requests):
         for obstacle in blocked:
             yield Finding(
-                f"the firewall blocks {obstacle.what} (NTP)",
+                f"the firewall blocks {obstacle.description} (NTP)",
                 obstacle_evidence(obstacle, crossing.rules),
                 why=WHY,
                 about=affected_things(obstacle),

@@ -17,7 +17,11 @@ def dead_routes(
         # corosync does not answer queries while its packets cannot leave. So the only evidence is the
         # kernel's neighbour table, in which the next hop has not answered.
         if running.kind is Missing.NO_ANSWER:
-            yield from ((route, route.listed) for route in routes.routes if route.unanswered)
+            yield from (
+                (route, route.peer_in_nodelist)
+                for route in routes.routes
+                if route.is_next_hop_unresolved
+            )
         return
     states = () if isinstance(knet, Unknown) else knet.links
     # udp and udpu have no link states, and without a token they keep their old list of members. A ring that
@@ -25,7 +29,7 @@ def dead_routes(
     stuck = not states and not isinstance(ring, Unknown) and ring.stuck(running)
     down = {(state.nodeid, state.link) for state in states if not state.connected}
     for route in routes.routes:
-        node = running.owner(route.listed)
+        node = running.owner(route.peer_in_nodelist)
         if node and (
             stuck
             or node.nodeid not in running.joined

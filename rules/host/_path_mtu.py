@@ -106,6 +106,7 @@ def find_small_interfaces(
     longest = parse_unsigned(running.keys.get("totem.netmtu")) or DEFAULT_NETMTU
     for interface in own_interfaces(running, interfaces).values():
         carrier = carriers.get(interface.name)
+        # `new` has the increase of each error counter during the measurement.
         increases = carrier.new if carrier is not None else {}
         # Drivers use different counters for oversized packets.
         count = sum(

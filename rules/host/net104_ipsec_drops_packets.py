@@ -60,7 +60,7 @@ def ipsec_drops_packets(
         policies = [
             policy
             for policy in ipsec.dropping
-            if _applies(policy, route) and (policy.blocks or not route.unanswered)
+            if _applies(policy, route) and (policy.blocks or not route.is_next_hop_unresolved)
         ]
         for policy in policies[:1]:
             packets = f"packets {'to' if policy.direction == 'out' else 'from'} {route.peer}"

@@ -62,6 +62,7 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
 )
 def path_loses_packets(measured: MeasuredPaths) -> Findings:
     for ping in measured.pings.pings:
+        # `limited` means that a rate limit for ICMP may explain the lost pings.
         if ping.limited or not ping.answered:
             reason = "may be rate-limited" if ping.answered else "get no answer"
             yield Unchecked(f"pings to {ping.name} on link {ping.link} {reason}", evidence("ping"))

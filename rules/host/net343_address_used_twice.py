@@ -71,6 +71,7 @@ WHY = "packets for {} go to whichever host answered last"
     severity=Severity.ERROR,
     finds=Condition.ADDRESS_USED_TWICE,
     when=When.NOW,
+    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     noted=True,
     causes=BAD_PATH_EFFECTS,
     explains=Condition.PATH_IMPAIRED,
@@ -93,6 +94,7 @@ def address_used_twice(
 
 
 def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
+    # `rivals` are other hosts that answer ARP requests for this node's addresses.
     for ip, interface, mac in pings.rivals:
         paths = [ping for ping in pings.pings if ping.own == ip]
         # A host that also answers for the addresses of all other nodes is a router (proxy ARP), and is not
@@ -112,7 +114,7 @@ def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Fin
 def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     # A host that also answers for this node's own address is taken for a router.
     routers = {rival.mac for rival in pings.rivals}
-    for ping in (ping for ping in pings.pings if ping.contested):
+    for ping in (ping for ping in pings.pings if ping.has_several_macs):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.
         other_links = (
             other for other in pings.pings if other.node == ping.node and other is not ping

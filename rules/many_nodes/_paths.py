@@ -24,7 +24,7 @@ class PathFailure(NamedTuple):
     """Pairs of nodes that probably fail for the same reason."""
 
     pairs: tuple[Pair, ...]
-    center: Peer | None = None
+    common_node: Peer | None = None
     """The node that all pairs begin with, if there are several."""
 
     @property
@@ -33,16 +33,16 @@ class PathFailure(NamedTuple):
         return tuple(dict.fromkeys(peer for pair in self.pairs for peer in pair))
 
     @property
-    def blamed(self) -> tuple[Peer, ...]:
+    def suspected_peers(self) -> tuple[Peer, ...]:
         """Returns the nodes whose connection is probably at fault."""
-        return (self.center,) if self.center else self.ends
+        return (self.common_node,) if self.common_node else self.ends
 
     @property
-    def between(self) -> str:
+    def between_phrase(self) -> str:
         """Returns a phrase such as `between n1 and n2` or `between n3 and each of n1 and n2`."""
-        if self.center is None:
+        if self.common_node is None:
             return f"between {list_names(self.ends)}"
-        return f"between {self.center.name} and each of {list_names(self.ends[1:])}"
+        return f"between {self.common_node.name} and each of {list_names(self.ends[1:])}"
 
     def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
         """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different

@@ -119,7 +119,7 @@ def path_broken(peers: Peers) -> Findings:
             why=why,
             severity=None if serious else Severity.WARNING,
             fix=guided(fix),
-            about=(*node_things(failure.blamed), *links(*link_numbers)),
+            about=(*node_things(failure.suspected_peers), *links(*link_numbers)),
             data=failure.paths(apart, exact=clue is not MEMBERS_CLUE),
             by_exclusion=True,
         )
@@ -169,9 +169,9 @@ def _format_message(failure: PathFailure, lost: tuple[Pair, ...], link_numbers: 
             list_names(receiver for _, receiver in lost),
         )
         return f"packets from {senders} do not reach {receivers} {where}; the other direction works"
-    if failure.center:
-        return f"{failure.center.name} is cut off from {list_names(failure.ends[1:])} {where}"
-    return f"corosync's packets are lost {failure.between} {where}"
+    if failure.common_node:
+        return f"{failure.common_node.name} is cut off from {list_names(failure.ends[1:])} {where}"
+    return f"corosync's packets are lost {failure.between_phrase} {where}"
 
 
 def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[str, str]:
@@ -180,9 +180,9 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
     if all(pair in sent and sent[pair].answered for pair in failure.pairs):
         return (
             "ping gets through; possibilities: a firewall or security group filters corosync's port; one end uses another address or port",
-            f"check the firewalls and security groups {failure.between}; to see what arrives, on each end: tcpdump -n -i any udp",
+            f"check the firewalls and security groups {failure.between_phrase}; to see what arrives, on each end: tcpdump -n -i any udp",
         )
     return (
         "corosync runs on both ends, so the packets are lost on the way",
-        f"check the cable, switch port and VLAN of {list_names(failure.blamed)}, and any firewall in between",
+        f"check the cable, switch port and VLAN of {list_names(failure.suspected_peers)}, and any firewall in between",
     )

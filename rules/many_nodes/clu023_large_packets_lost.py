@@ -76,15 +76,15 @@ def large_packets_lost(peers: Peers) -> Findings:
             [pair for pair in combinations(peers.members, 2) if frozenset(pair) in lost]
         ):
             sender, ping = lost[frozenset(failure.pairs[0])]
-            fix = f"raise the MTU of the switch ports of {list_names(failure.blamed)}, or lower it on all nodes"
+            fix = f"raise the MTU of the switch ports of {list_names(failure.suspected_peers)}, or lower it on all nodes"
             yield Finding(
-                f"packets of {ping.size} bytes are lost {failure.between} on link {link}{ping.what_passes}",
+                f"packets of {ping.size} bytes are lost {failure.between_phrase} on link {link}{ping.what_passes}",
                 sender.evidence(
                     sh("ping -M do -s {} -- {}", ping.payload, ping.peer), "100% packet loss"
                 ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
                 fix=guided(fix),
-                about=(*node_things(failure.blamed), *links(link)),
+                about=(*node_things(failure.suspected_peers), *links(link)),
                 data=failure.paths(),
                 causes=Condition.CUT_OFF
                 if ping.stalls(sender.corosync.transport)

@@ -96,6 +96,7 @@ def multicast_lost(peers: Peers) -> Findings:
     if len({(cmap.group, cmap.port(0)) for cmap in running.values()}) > 1:
         return
     packet_paths = dict(peers.each(PacketPaths))
+    # `strangers` are the packets from hosts outside the nodelist.
     if any(paths.strangers for paths in packet_paths.values()):
         return
     if not peers.simultaneous:
@@ -114,11 +115,11 @@ def multicast_lost(peers: Peers) -> Findings:
     for failure in group_failures([pair for pair in apart if not hearing.issuperset(pair)]):
         group = running[failure.ends[0]].keys.get("totem.interface.0.mcastaddr")
         yield Finding(
-            f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between}",
+            f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between_phrase}",
             failure.ends[0].evidence("ping", "the other nodes answer"),
             why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
             fix=FIX,
-            about=(*node_things(failure.blamed), *links(*peers.links)),
+            about=(*node_things(failure.suspected_peers), *links(*peers.links)),
             data=failure.paths(exact=False),
             by_exclusion=True,
         )

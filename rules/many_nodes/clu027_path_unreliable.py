@@ -82,13 +82,13 @@ def path_unreliable(peers: Peers) -> Findings:
             defects = " or ".join(
                 sorted({defect_by_pair[frozenset(pair)] for pair in failure.pairs})
             )
-            fix = f"check the load, cable and switch port of {list_names(failure.blamed)}"
+            fix = f"check the load, cable and switch port of {list_names(failure.suspected_peers)}"
             yield Finding(
-                f"link {link} {defects} {failure.between}",
+                f"link {link} {defects} {failure.between_phrase}",
                 failure.ends[0].evidence("corosync-cmapctl -m stats"),
                 why="if it gets worse while the cluster depends on this link, nodes drop out",
                 fix=guided(fix),
-                about=(*node_things(failure.blamed), *links(link)),
+                about=(*node_things(failure.suspected_peers), *links(link)),
                 data=failure.paths(),
             )
 

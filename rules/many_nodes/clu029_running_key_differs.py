@@ -79,15 +79,19 @@ def running_key_differs(peers: Peers) -> Findings:
         return
     for failure in group_failures(rejecting_pairs(peers)):
         logged = logged_rejections(peers)[failure.ends[0]]
-        culprit = failure.center.name if failure.center else "the node that runs with the old ones"
+        culprit = (
+            failure.common_node.name
+            if failure.common_node
+            else "the node that runs with the old ones"
+        )
         fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit}"
         yield Finding(
             f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"
-            if failure.center
+            if failure.common_node
             else f"corosync runs with different keys or ciphers on {list_names(failure.ends)}",
             failure.ends[0].evidence(logged.origin, logged.line),
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
             fix=guided(fix),
-            about=node_things(failure.blamed),
+            about=node_things(failure.suspected_peers),
             data=failure.paths(separated_pairs(peers)),
         )

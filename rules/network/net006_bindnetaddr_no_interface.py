@@ -65,6 +65,7 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 
 
+# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, noted=True)
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     known = isinstance(interfaces, Interfaces)

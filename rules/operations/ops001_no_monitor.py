@@ -48,7 +48,7 @@ SYSTEMD_MONITOR = ("60s", "100s")
 
 @rule("OPS001", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, covers=("OPS001",))
 def no_monitor(pacemaker: EachResource) -> Findings:
-    if not pacemaker.sure:
+    if not pacemaker.is_fully_parsed:
         return  # A part that could not be parsed may define the monitor.
     unmonitored = [service for service in pacemaker.services if _is_unmonitored(pacemaker, service)]
     if unmonitored:

@@ -56,7 +56,7 @@ WHY = "a slow stop counts as failed: the node is fenced, or without fencing the 
 
 @rule("OPS002", severity=Severity.ERROR, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
 def stop_timeout_short(pacemaker: EachResource) -> Findings:
-    if not pacemaker.sure:
+    if not pacemaker.is_fully_parsed:
         return
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(

@@ -47,7 +47,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 @rule("OPS005", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
 def timeout_below_advised(pacemaker: EachResource) -> Findings:
-    if not pacemaker.sure:
+    if not pacemaker.is_fully_parsed:
         return
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(

@@ -74,6 +74,7 @@ def packets_dropped_here(paths: PacketPaths) -> Findings:
             continue
         interface = path.incoming.interface if path.incoming else path.route.interface
         why, step = _cause_and_remedy(path, paths, interface)
+        # `passed` is the number of packets that got through the firewall.
         prefix = "some of " if path.dropped and path.passed else ""
         yield Finding(
             f"{prefix}corosync's packets from {group.names} arrive on {interface}, but this node drops them",

@@ -72,6 +72,7 @@ def packets_never_leave(paths: PacketPaths) -> Findings:
             about=group.about,
             data=group.first,
         )
+    # `rewritten` is the source address that the packets leave with, if it is not corosync's.
     for group in group_paths(paths, lambda path: not path.member and path.rewritten):
         path = group.first
         yield Finding(

@@ -61,6 +61,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     explains=Condition.FOREIGN_PACKETS,
 )
 def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
+    # `strangers` are the packets from hosts outside the nodelist.
     flows = [flow for flow in paths.strangers if flow.target == running.group]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if

@@ -68,6 +68,7 @@ COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --al
 def peer_sends_elsewhere(
     paths: PacketPaths, running: RunningMap, conf: Corosync | Unknown
 ) -> Findings:
+    # `astray` has the packets that the peer sends to a port or address that this node does not use.
     for group in group_paths(
         paths, lambda path: path.astray and (path.astray.target, path.astray.port)
     ):

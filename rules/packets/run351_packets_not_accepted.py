@@ -73,6 +73,7 @@ def packets_not_accepted(
     )
     for group in group_paths(paths, _foreign_transport):
         path = group.first
+        # `passed` is the number of packets that got through the firewall.
         yield Finding(
             f"corosync on {group.names} seems to use the transport {path.transport},"
             f" but this node uses {running.transport}",

@@ -47,7 +47,7 @@ from hadoctor.thing import resources
     reach=Reach.STATEMENT,
 )
 def missing_required_parameter(pacemaker: EachResource) -> Findings:
-    if not pacemaker.sure:
+    if not pacemaker.is_fully_parsed:
         return  # A part of a statement that could not be parsed may set the parameter.
     for resource in pacemaker.services:
         agent = resource.agent

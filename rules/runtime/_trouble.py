@@ -79,10 +79,10 @@ class TroubleKind(Enum):
     """The kinds of trouble, the worst first. A resource is in only one of these states."""
 
     BLOCKED = "is blocked"
-    TWICE = "is active on several nodes"
+    ACTIVE_ON_SEVERAL_NODES = "is active on several nodes"
     FAILED = "has failed"
     STOPPED = "is stopped"
-    UNLISTED = "has failed, and may or may not run now"
+    FAILED_STATE_UNKNOWN = "has failed, and may or may not run now"
     ORPHANED = "is no longer configured"
     BANNED = "may not run on some nodes any more"
     RECOVERED = "failed earlier"
@@ -215,6 +215,7 @@ def find_troubles(
         if instances.is_fencing == fencing:
             state = _classify(instances, cluster)
             if state in states:
+                # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
                 yield ResourceTrouble(instances, state, pasted=bool(cluster.unshown))
 
 
@@ -270,6 +271,7 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
                 note = Note(at, f"logged on {failure.node} before the monitor failed")
             if failure.ending == STOPPED:
                 message = f"{finding.message}; someone had stopped it outside the cluster"
+                # `common` is the part of the message that is the same on all nodes.
                 finding = finding._replace(message=message, common=finding.message)
             else:
                 finding = finding.quoting(failure.node, quote_line(failure.logged[0]))
@@ -303,7 +305,7 @@ def crm_mon_evidence(line: str) -> Span:
 def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     """Returns the worst state that applies to a resource, or None if there is nothing to report."""
     if not resource.first.role:
-        return TroubleKind.UNLISTED
+        return TroubleKind.FAILED_STATE_UNKNOWN
     # Without quorum the cluster starts nothing, unless its policy is to ignore that. The policy is empty
     # for a pasted status, which does not show it.
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
@@ -329,7 +331,7 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     ):
         return TroubleKind.BLOCKED
     if active_twice:
-        return TroubleKind.TWICE
+        return TroubleKind.ACTIVE_ON_SEVERAL_NODES
     if any(instance.failed and not instance.ignored for instance in resource.instances):
         return TroubleKind.FAILED
     if (

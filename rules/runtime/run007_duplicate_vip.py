@@ -85,6 +85,7 @@ STEADY_ROLES = ("started", "stopped")
 def duplicate_vip(
     interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
 ) -> Findings:
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.at_work:
         return
     own_name = cluster.name_of(running.local_nodeid)

@@ -72,6 +72,7 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         return  # Another host sends them. That does not keep the node away.
     name = sender.name if sender is not None else missing[0].name
     # The second of margin allows for lines that were logged at nearly the same time.
+    # `downs` has an entry for each link that went down according to the log.
     if any(
         running.name(down.nodeid) == name and (down.last or 0) > symptom.last + 1
         for down in log.downs

@@ -44,6 +44,7 @@ LONG_SECONDS = 20
 
 @rule("RUN105", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def operation_takes_long(cluster: ClusterState) -> Findings:
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     for operation in cluster.operations if cluster.at_work else ():
         # The operations of a lost node stay pending until it is fenced.
         if operation.seconds > LONG_SECONDS and operation.node in cluster.sure:
@@ -58,5 +59,6 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
                 fix=guided(step),
                 about=resources(name),
                 data=FailedOn((operation.node,)),
+                # `common` is the part of the message that is the same on all nodes.
                 common=unfinished,
             )

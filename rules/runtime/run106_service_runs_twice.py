@@ -50,6 +50,7 @@ from hadoctor.thing import resources
 )
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
     own_name = cluster.name_of(running.own.nodeid) if running.own else None
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:
         return
     expected = {_unit_of(resource) for resource in cluster.resources if own_name in resource.nodes}

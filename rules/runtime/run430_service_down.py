@@ -58,6 +58,7 @@ def service_down(
     running: RunningServices, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
     # If anything has moved while the probes ran, the processes may be of another moment than the status.
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     for service in () if cluster.at_work else running.services:
         if not (service.is_down or service.frozen):
             continue

@@ -54,9 +54,11 @@ START_SECONDS = 20.0
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
+    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     noted=True,
 )
 def service_not_listening(running: RunningServices, cluster: ClusterState) -> Findings:
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     services = () if cluster.at_work else running.services
     for service in services:
         is_starting = service.processes and service.age < START_SECONDS and not service.listeners

@@ -74,6 +74,7 @@ from hadoctor.thing import node, resources
     since="0.3",
     layer="resources",
     when=When.NOW,
+    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     noted=True,
     shows=Condition.DIVERGING,
 )
@@ -85,6 +86,7 @@ def replication_broken(
 ) -> Findings:
     for replication in replications.by_id.values():
         # DRBD's own state has rules of its own, and so has HANA's in a pasted status.
+        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
         has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.unshown)}
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:

@@ -73,6 +73,7 @@ def only_current_copy_down(
 ) -> Findings:
     # Without quorum, the primary may be running in another partition.
     wanted = (one for one in by_resource(cluster) if one.wanted and cluster.quorate)
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     for instances in () if cluster.at_work else wanted:
         replication = replications.by_id.get(instances.id)
         if replication is None or not replication.replicas or replication.primaries:

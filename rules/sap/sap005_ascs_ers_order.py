@@ -48,7 +48,7 @@ from ._instances import enqueue_pairs, ties_between
 
 @rule("SAP005", severity=Severity.WARNING)
 def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
-    for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.sure else ():
+    for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.is_fully_parsed else ():
         ties = ties_between(pacemaker.cached(order_pairs), ascs, ers)
         correct_orders = [
             tie.constraint

@@ -66,6 +66,7 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
             hook.provider in (ANGI, RED_HAT) for hook in hooks
         )
         if database.refused is None:
+            # `unasked` says why sudo could not be queried.
             yield Unchecked(database.unasked, resource.id_at)
         elif database.refused and not command_known:
             why = (

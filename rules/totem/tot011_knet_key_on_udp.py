@@ -96,7 +96,7 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
 def _is_ignored(entry: Entry, transport: str) -> bool:
     """Returns whether the entry is for knet and has no effect with `transport`."""
     option = entry.option
-    if option is None or option.dead or option.key in CRYPTO_KEYS:
+    if option is None or option.why_ignored or option.key in CRYPTO_KEYS:
         return False
     transports = option.transports.split()
     return "knet" in transports and transport not in transports

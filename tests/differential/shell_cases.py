@@ -56,7 +56,7 @@ def _around(theirs: str, ours: str, side: int) -> str:
 
 def judged(text: bytes, targets: Targets = DEFAULTS) -> Ours:
     loaded = load(Source("cib.crm", text), targets)
-    why = tuple(f"{r.stage.value}: {r.message}" for r in loaded.refusals if r.refused)
+    why = tuple(f"{r.stage.value}: {r.message}" for r in loaded.refusals if r.rejects_configuration)
     if not loaded.accepted:
         return Ours(False, None, None, why)
     configuration = loaded.configuration

@@ -52,7 +52,7 @@ def values(option: Option) -> st.SearchStrategy[str]:
 @st.composite
 def lines(draw: st.DrawFn, target: Target) -> tuple[str, bytes]:
     """A section and a line for it, from the option table."""
-    options = [o for o in OPTIONS if o.known_to(target)]
+    options = [o for o in OPTIONS if o.applies_to(target)]
     option = draw(st.sampled_from(options))
     key = option.key.replace("ringX", f"ring{draw(st.integers(0, 9))}").replace("NAME", "a")
     return option.section.rpartition(".")[2], f"  {key}: {draw(values(option))}".encode()

@@ -230,7 +230,7 @@ def _never(after: Started) -> bool:
 
 def _unread(corosync: Corosync, entry: Entry | None) -> bool:
     """Whether the daemon ignores a key: unknown, obsolete, or for other transports."""
-    if entry is None or entry.option is None or entry.option.dead:
+    if entry is None or entry.option is None or entry.option.why_ignored:
         return True
     transports = entry.option.transports.split()
     return bool(transports) and corosync.transport not in transports

@@ -53,7 +53,7 @@ def host(names: Names, hostname: str = "alice", routes: Routes | Unknown = ROUTE
 def test_a_name_is_an_address() -> None:
     known = host(Names((Answer("bob-ring", ("10.0.0.2",)),)))
     assert known.names == {"bob-ring": parse("10.0.0.2")}
-    assert list(known.returns.values()) == ["eth0"]
+    assert list(known.interfaces_to_peers.values()) == ["eth0"]
     assert unresolved_names(corosync(), known) == ()
     assert {str(p.other) for p in packets(corosync(), known)} == {"10.0.0.2"}
 
@@ -62,7 +62,7 @@ def test_a_name_that_nobody_knows() -> None:
     for names in (Names(()), Names((Answer("bob-ring", why="no such name"),))):
         known = host(names, routes=Unknown("no ip"))
         assert unresolved_names(corosync(), known) == ("bob-ring",)
-        assert known.returns == {}
+        assert known.interfaces_to_peers == {}
 
 
 def test_another_host() -> None:

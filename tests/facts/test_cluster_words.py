@@ -110,7 +110,10 @@ def test_missing_nodes() -> None:
     running = RunningMap({**RUNNING, "runtime.members.2.status": "left"})
     links = KnetLinks((LinkState(2, 0, False), LinkState(2, 1, True)))
     (gone,) = absent(running, links)
-    assert (gone.said, gone.details) == ("b has left", (("knet", "link 1 to b is connected"),))
+    assert (gone.description, gone.details) == (
+        "b has left",
+        (("knet", "link 1 to b is connected"),),
+    )
     assert not absent(RunningMap({}), None)
     there = Route(0, "10.0.0.1", "10.0.0.2", "eth0", neighbour="REACHABLE")
     named = RunningMap({**running.keys, "nodelist.node.1.ring0_addr": "10.0.0.2"})

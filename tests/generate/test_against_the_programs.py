@@ -51,7 +51,7 @@ def programs() -> None:
 def test_taken(batch: int, oracle: Oracle, shell: Shell, tmp_path: Path, programs: None) -> None:
     for seed in range(batch * BATCH, (batch + 1) * BATCH):
         description, generated = made(seed)
-        assert generated.refused == (), (seed, generated.refused)
+        assert generated.blocking_findings == (), (seed, generated.blocking_findings)
         assert generated.broken == (), seed
         conf = generated.files["corosync.conf"]
         for node in description.nodes[:2]:
@@ -118,7 +118,7 @@ def test_the_scripts_are_shell(seed: int) -> None:
 def test_other_releases(versions: dict[str, str]) -> None:
     for seed in range(0, MANY, 5):
         generated = generate(read(toml({**sound(seed), "versions": versions})))
-        assert generated.refused == (), (seed, generated.refused)
+        assert generated.blocking_findings == (), (seed, generated.blocking_findings)
         assert generated.broken == (), seed
 
 
@@ -127,4 +127,4 @@ def test_corosync_next_needs_knet_and_encryption() -> None:
         data = sound(seed)
         generated = generate(read(toml({**data, "versions": {"corosync": "next"}})))
         weak = "transport" in data["cluster"] or "encryption" in data["cluster"]
-        assert bool(generated.refused) == weak, (seed, generated.refused)
+        assert bool(generated.blocking_findings) == weak, (seed, generated.blocking_findings)

@@ -202,5 +202,5 @@ def test_the_example_of_the_page() -> None:
     page = (Path(__file__).parents[2] / "docs" / "generate.md").read_text(encoding="utf-8")
     text = page.partition("```toml\n")[2].partition("```")[0]
     made = generate(read(text))
-    assert made.refused == ()
-    assert made.chosen == ()
+    assert made.blocking_findings == ()
+    assert made.accepted_findings == ()

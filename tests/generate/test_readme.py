@@ -14,7 +14,7 @@ from .workloads import text as description
 
 def steps(text: str) -> str:
     made = generate(read(text))
-    assert made.refused == ()
+    assert made.blocking_findings == ()
     return made.files["README.md"].decode()
 
 

@@ -49,7 +49,7 @@ def test_fencing_is_off_in_every_release_of_the_series() -> None:
     device."""
     data = {**sound(1), "fencing": {"agent": "none"}, "versions": {"pacemaker": "3.0"}}
     made = generate(read(toml(data)))
-    assert made.refused == ()
+    assert made.blocking_findings == ()
     for name in ("cluster.crm", "cluster.pcs.sh"):
         text = made.files[name].decode()
         assert re.search(r"\bstonith-enabled=false\b", text), name

@@ -140,7 +140,7 @@ def test_addresses_in_one_group(tmp_path: Path) -> None:
     )
     found = started(tmp_path)
     made = generate(read(toml({**found.data, "fencing": {"agent": "fence_xvm"}})))
-    assert made.refused == ()
+    assert made.blocking_findings == ()
     assert b"\ngroup all four six web\n" in made.files["cluster.crm"]
     assert b"resource group add all four six web\n" in made.files["cluster.pcs.sh"]
 

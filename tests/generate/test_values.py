@@ -105,7 +105,7 @@ def test_any_name_is_kept_or_refused(name: str, shell: Shell) -> None:
 
 def test_our_rules_read_it_too() -> None:
     made = generate(read(toml(described("müller"))))
-    assert made.refused == ()
+    assert made.blocking_findings == ()
     assert made.broken == ()
 
 

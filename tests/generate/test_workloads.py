@@ -25,7 +25,7 @@ VARIANTS = (
 
 def files(cluster, *allow):
     made = generate(cluster, allow)
-    assert [f"{one.code} {one.finding.message}" for one in made.refused] == []
+    assert [f"{one.code} {one.finding.message}" for one in made.blocking_findings] == []
     assert not made.broken
     return {name: data.decode() for name, data in made.files.items()}
 

@@ -64,7 +64,7 @@ def described(cluster: Cluster, transport: str, firewall: str) -> dict[str, Any]
 
 def files(data: dict[str, Any]) -> Mapping[str, bytes]:
     generated = generate(read(toml(data)))
-    assert generated.refused == ()
+    assert generated.blocking_findings == ()
     return generated.files
 
 

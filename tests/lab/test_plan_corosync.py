@@ -153,10 +153,16 @@ def test_options_are_reloaded_as_predicted(lab):
                 failed, changed = "FAILED" in after, after.replace("FAILED\n", "") != before
                 shown = f".{option.key} " in known or option.section == "quorum"
                 shown = (shown or "crypto" in option.key) and option.path not in NOT_SHOWN
-                expected = edit.needs is Needs.RELOAD or option.path in ONLY_SHOWN
+                expected = edit.required_action is Needs.RELOAD or option.path in ONLY_SHOWN
                 if failed != edit.fails_reload or (changed != expected and (shown or changed)):
                     wrong.append(
-                        (option.path, edit.new and edit.new.text, edit.needs, failed, changed)
+                        (
+                            option.path,
+                            edit.new and edit.new.text,
+                            edit.required_action,
+                            failed,
+                            changed,
+                        )
                     )
                 if failed:
                     reload(base)
@@ -203,7 +209,7 @@ def test_a_restart_in_turn_keeps_or_splits_the_cluster(lab, links, change, needs
         old = one.read(CONF)
         new = change(old)
         plan = predicted(old, new)
-        assert plan.needs is needs
+        assert plan.required_action is needs
         if change is moved:
             two.sh(
                 "ip addr add 10.10.0.22/24 dev $(ip -o addr | awk '/10.10.0.2\\//{print $2}')",

@@ -23,7 +23,7 @@ each_row = pytest.mark.parametrize("row", OPTIONS, ids=name)
 
 @pytest.mark.parametrize("target", TARGETS.values(), ids=TARGETS)
 def test_one_row_per_path(target: Target) -> None:
-    paths = Counter(row.path for row in OPTIONS if row.known_to(target))
+    paths = Counter(row.path for row in OPTIONS if row.applies_to(target))
     assert [path for path, rows in paths.items() if rows > 1] == []
 
 
@@ -31,7 +31,7 @@ def test_no_overlap_between_the_targets_either() -> None:
     marks = {release(text) for row in OPTIONS for text in (row.since, row.until) if text}
     for mark in marks:
         target = Target("", mark)
-        paths = Counter(row.path for row in OPTIONS if row.known_to(target))
+        paths = Counter(row.path for row in OPTIONS if row.applies_to(target))
         assert [path for path, rows in paths.items() if rows > 1] == [], mark
 
 
@@ -45,7 +45,7 @@ def test_range_of_releases(row: Option) -> None:
 def test_texts(row: Option) -> None:
     assert row.meaning
     assert not row.meaning.endswith(".")
-    for text in (row.meaning, row.dead):
+    for text in (row.meaning, row.why_ignored):
         assert "\n" not in text
         assert text == text.strip()
         assert len(text) <= 100
@@ -89,7 +89,7 @@ def test_transports(row: Option) -> None:
 
 @each_row
 def test_dead_options_are_not_reloadable(row: Option) -> None:
-    assert not (row.dead and row.reloadable)
+    assert not (row.why_ignored and row.reloadable)
 
 
 def test_priorities_are_in_lower_case() -> None:
@@ -112,7 +112,7 @@ def test_priorities_are_in_lower_case() -> None:
     ],
 )
 def test_kinds_that_changed(target: str, path: str, kind: Kind) -> None:
-    kinds = [o.kind for o in OPTIONS if o.path == path and o.known_to(TARGETS[target])]
+    kinds = [o.kind for o in OPTIONS if o.path == path and o.applies_to(TARGETS[target])]
     assert kinds == [kind]
 
 
@@ -131,4 +131,4 @@ def test_kinds_that_changed(target: str, path: str, kind: Kind) -> None:
     ],
 )
 def test_unknown_to_a_release(target: str, path: str) -> None:
-    assert not any(o.path == path and o.known_to(TARGETS[target]) for o in OPTIONS)
+    assert not any(o.path == path and o.applies_to(TARGETS[target]) for o in OPTIONS)

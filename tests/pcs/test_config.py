@@ -109,7 +109,7 @@ def test_an_excerpt_has_no_findings_of_its_own(release):
     rows, chance = OUTPUTS[release].splitlines(keepends=True), random.Random(release)
     for cut in chance.sample(range(8, len(rows) - 25), 8):
         for text in ("".join(rows[:cut]), "".join(rows[cut:])):
-            assert read(text)[1].partial
+            assert read(text)[1].is_partial
             assert not findings(text) - real_findings(), text
 
 
@@ -129,7 +129,7 @@ def test_a_comment_suppresses_findings_in_what_follows():
 def test_what_is_not_understood_is_listed():
     text = OUTPUTS["0.11"].replace("Stonith Devices:", "[...]\nStonith Devices:")
     assert skipped(text) == ["[...]"]
-    assert not read(text)[1].sure
+    assert not read(text)[1].is_fully_parsed
 
 
 def test_a_value_with_blanks_but_no_quotes():

@@ -120,8 +120,8 @@ def test_parts_in_a_session(pcs):
     new = pcs.release == "0.12"
     assert statements(model(text), new_wording=new) == statements(cib, new_wording=new)
     _, pacemaker, _ = read(text)
-    assert pacemaker.sure
-    assert pacemaker.partial
+    assert pacemaker.is_fully_parsed
+    assert pacemaker.is_partial
     assert [node.attributes.get("site").value for node in pacemaker.nodes] == ["east", "west"]
     assert [node.utilization.get("cpu").value for node in pacemaker.nodes] == ["8", "8"]
     assert [one.get("kind") for one in pacemaker.find("watcher").children] == ["read", "deny"]

@@ -150,7 +150,7 @@ def test_refusals(commands, message):
 
 def test_deleting_first_is_no_typo():
     found = loaded("resource create webs IPaddr2", "resource delete web")
-    assert [at.text for at in found.elsewhere] == ["web"]
+    assert [at.text for at in found.undefined_names] == ["web"]
     assert not found.refusals
 
 

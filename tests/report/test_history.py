@@ -63,7 +63,7 @@ def test_repeats_are_counted_and_the_latest_is_in_full():
     assert "for 11.5 s (7 times, always near 02:00; first on Dec 24 02:00:00)" in text
     assert text.count("outage:") == 1
     assert "incident 8 of 8:\nJan 01 02:00:00: node1" in text
-    assert "incident 2 of 8:\nDec 25 02:00:20" in told("human", found._replace(chosen=2))
+    assert "incident 2 of 8:\nDec 25 02:00:20" in told("human", found._replace(chosen_number=2))
     assert told("human", found, verbose=True).count("outage:") == 8
 
 

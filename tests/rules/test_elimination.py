@@ -72,7 +72,7 @@ def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
     accepted = both_ways or gone.one_way or seen.accepted
     runs = accepted or seen.arrived
     alive = runs or seen.refusal or (ping and (ping.answered or ping.macs))
-    nobody = not alive and gone.routes[0].unanswered
+    nobody = not alive and gone.routes[0].is_next_hop_unresolved
     contradicted = {
         "is off": alive,
         "check the power": alive,

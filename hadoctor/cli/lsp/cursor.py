@@ -123,7 +123,7 @@ def _corosync_page(section: str, name: str) -> str:
 def _corosync_names(options_schema: Schema, section: str) -> Iterator[Completion]:
     """Yields the options and subsections that have an effect in a section."""
     for option in options_schema.options.values():
-        if option.section != section or option.dead:
+        if option.section != section or option.why_ignored:
             continue
         keys = [option.key]
         if option.key == "ringX_addr":
@@ -132,7 +132,9 @@ def _corosync_names(options_schema: Schema, section: str) -> Iterator[Completion
                 f"ring{link}_addr" for link in range(8 if options_schema.target.since("3.0") else 2)
             ]
         yield from (Completion(key, CompletionKind.OPTION, option.meaning, ": ") for key in keys)
-    effective = [option.path for option in options_schema.options.values() if not option.dead]
+    effective = [
+        option.path for option in options_schema.options.values() if not option.why_ignored
+    ]
     for path in sorted(options_schema.sections):
         parent, _, name = path.rpartition(".")
         if parent == section and any(

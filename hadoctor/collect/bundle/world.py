@@ -38,7 +38,7 @@ class BundleWorld(DirectWorld):
     """Answers the queries of probes from the data that was collected on one node."""
 
     root = True
-    instant = True
+    answers_instantly = True
 
     def __init__(self, node: CollectedNode, events: Sequence[Event]) -> None:
         self._node = node

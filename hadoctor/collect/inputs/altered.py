@@ -60,7 +60,7 @@ def with_alteration_finding(
     it. `characters` names the look-alike characters that were replaced."""
     assert subject.source is not None
     kind, restored = subject.input.kind, subject.source
-    harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.harms(kind)]
+    harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.breaks(kind)]
     if not harmful and not characters:
         return subject._replace(allows=allow_no_edit)
     # `allows` is set if edits are restricted, as in a script. The fix would replace the whole file.
@@ -95,7 +95,11 @@ def with_alteration_finding(
     )
     if Alteration.CUT in harmful and not isinstance(pacemaker_file, Unknown):
         # Unlike other alterations, lost text also makes a prediction of `plan` worthless.
-        known = {PacemakerFile: pacemaker_file._replace(damage=(*pacemaker_file.damage, finding))}
+        known = {
+            PacemakerFile: pacemaker_file._replace(
+                shell_syntax_findings=(*pacemaker_file.shell_syntax_findings, finding)
+            )
+        }
     return subject._replace(
         facts=subject.facts.with_(known),
         read=file.data,
@@ -180,7 +184,7 @@ def _count_crm_errors(data: bytes, targets: Targets) -> int:
         parts = embedded.parts_or_whole(Source("", data), CRM)
         loaded = (load(part.source, targets) for part in parts if part.kind == CRM)
         return sum(
-            refusal.refused and not refusal.is_undefined_name
+            refusal.rejects_configuration and not refusal.is_undefined_name
             for text in loaded
             for refusal in text.refusals
         )

@@ -123,7 +123,8 @@ def _read_restored(
     is_broken = embedded.is_script(file) and _BREAK_A_SCRIPT.intersection(recognised.alterations)
     if is_broken and isinstance(known, PacemakerFile) and known.copy_or_template_finding:
         known = known._replace(
-            copy_or_template_finding=None, damage=(known.copy_or_template_finding, *known.damage)
+            copy_or_template_finding=None,
+            shell_syntax_findings=(known.copy_or_template_finding, *known.shell_syntax_findings),
         )
         return subject._replace(facts=subject.facts.with_({PacemakerFile: known}))
     return subject
@@ -135,7 +136,7 @@ def _with_damage(subject: Subject, damage: tuple[Finding, ...]) -> Subject:
     if not damage or not isinstance(file, PacemakerFile):
         return subject
     return subject._replace(
-        facts=subject.facts.with_({PacemakerFile: file._replace(damage=damage)})
+        facts=subject.facts.with_({PacemakerFile: file._replace(shell_syntax_findings=damage)})
     )
 
 
@@ -162,7 +163,7 @@ def _read_with_parts(
     if isinstance(answer, Unchecked) and not others:
         return first.input._replace(error=answer.why)
     members = [first, *(other for other in others if isinstance(other, Subject))]
-    fixes = (finding.fix for part in parts for finding in part.damage if finding.fix)
+    fixes = (finding.fix for part in parts for finding in part.shell_syntax_findings if finding.fix)
     if repairs := {edit for fix in fixes for edit in fix.edits}:
         # Until the script is repaired, its words may not be where a shell sees them.
         members = [member._replace(allows=repairs.__contains__) for member in members]
@@ -174,15 +175,17 @@ def _read_embedded(part: EmbeddedPart, targets: Targets, beside: str | None) -> 
     subject = _read_part(part.source, part.kind, targets, None if part.example else beside)
     if isinstance(subject, Input):
         return subject
-    subject = _with_damage(subject, part.damage)
-    if not (part.keeps or part.example or part.remarks):
+    subject = _with_damage(subject, part.shell_syntax_findings)
+    if not (part.is_valid_finding or part.example or part.remarks):
         return subject
     if part.example and part.kind != CONF:
         from hadoctor.collect.inputs.pacemaker import as_partial
 
         subject = as_partial(subject)
     first, *others = (
-        member._replace(keeps=member.keeps or part.keeps, example=part.example)
+        member._replace(
+            is_valid_finding=member.is_valid_finding or part.is_valid_finding, example=part.example
+        )
         for member in (subject, *subject.parts)
     )
     return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))

@@ -63,7 +63,9 @@ def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Sub
     if target.before("3") != corosync_2:
         target = COROSYNC_2 if corosync_2 else DEFAULT
     conf = subject(source, target)
-    return conf._replace(targets=targets._replace(corosync=target), keeps=_is_about_the_commands)
+    return conf._replace(
+        targets=targets._replace(corosync=target), is_valid_finding=_is_about_the_commands
+    )
 
 
 def changed_by_pcs(source: Source, targets: Targets) -> Subject:
@@ -77,7 +79,9 @@ def changed_by_pcs(source: Source, targets: Targets) -> Subject:
         about_device = code == "QUO015" and finding.severity != Severity.WARNING
         return about_device or holds_in_excerpt(code, finding)
 
-    return written_by_pcs(source, targets, corosync_2=False)._replace(excerpt=True, keeps=keeps)
+    return written_by_pcs(source, targets, corosync_2=False)._replace(
+        excerpt=True, is_valid_finding=keeps
+    )
 
 
 def _is_about_the_commands(code: str, _finding: Finding) -> bool:

@@ -571,7 +571,7 @@ def read_for_conversion(
     undone = [
         alteration.value
         for alteration in recognised.alterations
-        if alteration.harms(recognised.kind)
+        if alteration.breaks(recognised.kind)
     ]
     return (
         (Source(name, recognised.restored), recognised.kind, undone)

@@ -91,7 +91,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         commented=loaded.commented,
         variables=loaded.variables,
         batch=loaded.batch,
-        elsewhere=loaded.elsewhere,
+        undefined_names=loaded.undefined_names,
     )
     partial = _is_partial(loaded.configuration)
     has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))
@@ -103,8 +103,8 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         notation="crm",
         # A session changes an existing cluster. It is complete only as input for `crm configure < FILE`
         # that also defines the nodes.
-        partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
-        sure=loaded.is_fully_parsed,
+        is_partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
+        is_fully_parsed=loaded.is_fully_parsed,
     )
     remarks: list[Remark] = []
     if REMARK_PREFIX in loaded.source.data:
@@ -136,8 +136,8 @@ def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
         for refusal in file.refusals
         if not refusal.may_exist_in_cluster and refusal.at not in emptied
     )
-    accepted = not any(refusal.refused for refusal in remaining)
-    return file._replace(refusals=remaining, accepted=accepted, elsewhere=elsewhere)
+    accepted = not any(refusal.rejects_configuration for refusal in remaining)
+    return file._replace(refusals=remaining, accepted=accepted, undefined_names=elsewhere)
 
 
 def as_partial(subject: Subject) -> Subject:
@@ -152,14 +152,14 @@ def as_partial(subject: Subject) -> Subject:
         )
         return subject._replace(facts=subject.facts.with_({Template: template}))
     pacemaker = subject.facts.get(Pacemaker)
-    if not isinstance(pacemaker, Pacemaker) or pacemaker.partial:
+    if not isinstance(pacemaker, Pacemaker) or pacemaker.is_partial:
         return subject
     part = Pacemaker(
         pacemaker.configuration,
         pacemaker.target,
         notation=pacemaker.notation,
-        partial=True,
-        sure=pacemaker.sure,
+        is_partial=True,
+        is_fully_parsed=pacemaker.is_fully_parsed,
         has_legacy_schema=pacemaker.has_legacy_schema,
     )
     return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
@@ -195,8 +195,8 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
         loaded.configuration,
         targets.pacemaker,
         notation="cib",
-        partial=not loaded.complete or _is_partial(loaded.configuration),
-        sure=loaded.complete,
+        is_partial=not loaded.complete or _is_partial(loaded.configuration),
+        is_fully_parsed=loaded.complete,
         has_legacy_schema=loaded.cib is not None
         and is_translated_schema(loaded.cib.get("validate-with")),
     )
@@ -258,7 +258,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         PCS,
         loaded.refusals,
         loaded.targets,
-        accepted=not any(refusal.refused for refusal in loaded.refusals),
+        accepted=not any(refusal.rejects_configuration for refusal in loaded.refusals),
         not_understood=loaded.not_understood,
         confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.confs),
         excerpt=loaded.excerpt.text() if loaded.excerpt else None,
@@ -269,13 +269,13 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
     complete = _is_whole(source.file, loaded)
     if not complete or not loaded.is_fully_parsed:
         file = as_fragment(file, loaded.configuration)
-    file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
+    file = file._replace(undefined_names=(*file.undefined_names, *loaded.undefined_names))
     pacemaker = Pacemaker(
         loaded.configuration,
         loaded.targets.pacemaker,
         notation=PCS,
-        partial=not complete,
-        sure=loaded.is_fully_parsed,
+        is_partial=not complete,
+        is_fully_parsed=loaded.is_fully_parsed,
     )
     return file, pacemaker, _pcs_remarks(loaded.commands) if REMARK_PREFIX in source.data else ()
 
@@ -302,7 +302,7 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     """Returns the subject of a script, marked as partial if another script in its folder adds to a
     cluster."""
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
-    if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.partial:
+    if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
         return subject
     script = os.path.basename(subject.input.path)
     try:
@@ -358,15 +358,15 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
         (),
         targets,
         accepted=True,
-        elsewhere=elsewhere,
+        undefined_names=elsewhere,
         not_understood=loaded.not_understood,
     )
     pacemaker = Pacemaker(
         loaded.configuration,
         targets.pacemaker,
         notation=PCS_CONFIG,
-        partial=HiddenParts.STATEMENTS in hidden,
-        sure=loaded.sure,
+        is_partial=HiddenParts.STATEMENTS in hidden,
+        is_fully_parsed=loaded.is_fully_parsed,
         hidden=hidden,
     )
     return file, pacemaker, loaded.remarks

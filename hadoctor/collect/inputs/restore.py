@@ -47,7 +47,7 @@ class Alteration(Enum):
     WRAPPED = "long lines were wrapped, and have been joined again"
     CUT = "long lines are cut off; write the output to a file, or use --no-pager --full"
 
-    def harms(self, kind: str) -> bool:
+    def breaks(self, kind: str) -> bool:
         """Returns False if the real program reads a text of this `kind` despite the alteration."""
         if self is Alteration.BOM:
             return False
@@ -62,7 +62,7 @@ class Restored(NamedTuple):
     text: str
     alterations: tuple[Alteration, ...] = ()
 
-    def then(self, alteration: Alteration, text: str) -> Restored:
+    def after_undoing(self, alteration: Alteration, text: str) -> Restored:
         """Returns `text` as the new result, and records `alteration` if the text has changed."""
         return self if text == self.text else Restored(text, (*self.alterations, alteration))
 
@@ -110,12 +110,16 @@ _PREFIXES = (
 def as_displayed(data: bytes) -> Restored:
     """Returns the characters that a terminal or an editor shows for these bytes."""
     restored = _decoded(data)
-    restored = restored.then(Alteration.COLOURS, substitute(_ESCAPES, "", restored.text))
-    restored = restored.then(Alteration.PAGER, substitute(_PAGER, "", restored.text))
+    restored = restored.after_undoing(Alteration.COLOURS, substitute(_ESCAPES, "", restored.text))
+    restored = restored.after_undoing(Alteration.PAGER, substitute(_PAGER, "", restored.text))
     if "\n" not in restored.text.rstrip("\n"):
-        restored = restored.then(Alteration.CR, substitute(r"\r(?!\n)", "\n", restored.text))
+        restored = restored.after_undoing(
+            Alteration.CR, substitute(r"\r(?!\n)", "\n", restored.text)
+        )
     if "\n" not in restored.text.rstrip("\n") and _has_separators(restored.text):
-        restored = restored.then(Alteration.SEPARATORS, substitute(_SEPARATOR, "\n", restored.text))
+        restored = restored.after_undoing(
+            Alteration.SEPARATORS, substitute(_SEPARATOR, "\n", restored.text)
+        )
     return restored
 
 
@@ -126,7 +130,7 @@ def restore(data: bytes) -> Restored:
         # ssh and sudo add their warnings, and a login its banner.
         end = restored.text.rfind("}") + 1
         if restored.text[: saved.start()].strip() or restored.text[end:].strip():
-            return restored.then(
+            return restored.after_undoing(
                 Alteration.SURROUNDED, _keep_range(restored.text, saved.start(), end)
             )
         return restored
@@ -135,29 +139,33 @@ def restore(data: bytes) -> Restored:
         "</cib>"
     ):
         return _restore_xml(restored)
-    restored = restored.then(Alteration.HTML, _from_html(restored.text))
+    restored = restored.after_undoing(Alteration.HTML, _from_html(restored.text))
     # The commands of a session are needed, in whichever block they are.
     if not re.search(_SESSION, restored.text[:_HEAD_SIZE]):
-        restored = restored.then(Alteration.FENCE, _unfenced(restored.text))
+        restored = restored.after_undoing(Alteration.FENCE, _unfenced(restored.text))
         # The prompts stay if the text is the output of `crm configure show` or pcs: their readers use the
         # command to tell where its output begins, and what that is.
         shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD_SIZE])
         if not shown and not is_pcs_output(restored.text):
-            restored = restored.then(Alteration.PROMPT, substitute(_PROMPT, "", restored.text))
+            restored = restored.after_undoing(
+                Alteration.PROMPT, substitute(_PROMPT, "", restored.text)
+            )
     if _on_every_line(r"[^\n]*\$\r?$", restored.text):
         ends = substitute(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
-        restored = restored.then(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
-    restored = restored.then(Alteration.QUOTED, _without_reply(restored.text))
+        restored = restored.after_undoing(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
+    restored = restored.after_undoing(Alteration.QUOTED, _without_reply(restored.text))
     for alteration, prefix in _PREFIXES:
         if _on_every_line(prefix, restored.text):
-            restored = restored.then(alteration, substitute(f"(?m)^{prefix}", "", restored.text))
+            restored = restored.after_undoing(
+                alteration, substitute(f"(?m)^{prefix}", "", restored.text)
+            )
     lines = restored.text[:_HEAD_SIZE].splitlines()
     longest = max(
         (line for line in lines if not line.lstrip().startswith("#")), key=len, default=""
     )
     if _has_pager_mark(longest) and not re.search(r"(?m)^[ \t]*<", restored.text):
         mark = rf"(?m)(?<=^.{{{len(longest) - 1}}})>(?=\r?$)"
-        restored = restored.then(Alteration.CUT, substitute(mark, "", restored.text))
+        restored = restored.after_undoing(Alteration.CUT, substitute(mark, "", restored.text))
     return _restore_xml(restored)
 
 
@@ -236,7 +244,9 @@ def _without_hosts(restored: Restored) -> Restored:
     text = substitute(
         f"(?m)^{prefix}([^\r\n]*)", lambda line: line[2] * (line[1] == hosts[0]), restored.text
     )
-    return restored.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
+    return restored.after_undoing(
+        Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text
+    )
 
 
 def _unfenced(text: str) -> str:
@@ -276,11 +286,13 @@ def _restore_xml(restored: Restored) -> Restored:
     end = text.rfind(closing) + len(closing) if closing in text else len(text)
     outside = (text[: root.start()].removeprefix(BOM).strip(), text[end:].strip())
     if any(part and not part.startswith("<") for part in outside):
-        restored = restored.then(Alteration.SURROUNDED, _keep_range(text, root.start(), end) + "\n")
+        restored = restored.after_undoing(
+            Alteration.SURROUNDED, _keep_range(text, root.start(), end) + "\n"
+        )
     if "\xc2\xa0" in restored.text:
         plain = substitute(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, restored.text)
-        restored = restored.then(Alteration.INDENTATION, plain)
-        restored = restored.then(
+        restored = restored.after_undoing(Alteration.INDENTATION, plain)
+        restored = restored.after_undoing(
             Alteration.SPACES, substitute(r"\xc2\xa0(?=[\w-]+=\")", " ", plain)
         )
     if restored.alterations in ((), (Alteration.INDENTATION,)):

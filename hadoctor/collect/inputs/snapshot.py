@@ -55,7 +55,7 @@ class NodeSnapshot(NamedTuple):
     texts: Mapping[str, NodeText | Unknown]
     facts: Mapping[type, Any]
     """The results of the probes, by kind; Unknown says why a fact is missing."""
-    written: bytes = b""
+    file_content: bytes = b""
     """The content of the file that it was loaded from, which shows the fields that an older release did not
     save."""
 

@@ -68,9 +68,9 @@ class PastedConfig(NamedTuple):
             return subject._replace(allows=allow_no_edit)
         if kind == CONF:
             return subject._replace(
-                allows=allow_no_edit, keeps=holds_in_excerpt, example=source.name
+                allows=allow_no_edit, is_valid_finding=holds_in_excerpt, example=source.name
             )
-        return as_partial(subject)._replace(allows=allow_no_edit, keeps=_is_not_blocking)
+        return as_partial(subject)._replace(allows=allow_no_edit, is_valid_finding=_is_not_blocking)
 
 
 def blanked_readers(node: NodeSnapshot) -> Readers:

@@ -71,11 +71,11 @@ def gather(
     probes: Iterable[Probe],
     progress: Callable[[str, int], None] = lambda name, total: None,
     timeout: float = TOTAL_TIMEOUT,
-    meanwhile: Callable[[], object] = lambda: None,
+    while_waiting: Callable[[], object] = lambda: None,
 ) -> ProbeResults:
     """Runs the probes in parallel, for at most `timeout` seconds.
 
-    `progress` is called with the name of each finished probe and the number of probes. `meanwhile` is
+    `progress` is called with the name of each finished probe and the number of probes. `while_waiting` is
     called once, after all probes have started."""
     started: list[Probe] = []
     facts: dict[type, Any] = {}
@@ -87,7 +87,7 @@ def gather(
         try:
             fact = call_or_unknown(lambda: probe.ask(world))
         except MemoryError:
-            if world.instant:
+            if world.answers_instantly:
                 raise
             fact = Unknown("not enough memory")
         with ended:
@@ -97,12 +97,12 @@ def gather(
 
     for probe in probes:
         started.append(probe)
-        if world.instant:
+        if world.answers_instantly:
             work(probe)
         else:
             threading.Thread(target=work, args=(probe,), daemon=True).start()
     deadline = time.monotonic() + timeout
-    meanwhile()
+    while_waiting()
     reported: set[str] = set()
     with ended:
         while len(seconds) < len(started) and ended.wait(max(0.0, deadline - time.monotonic())):

@@ -58,21 +58,23 @@ def ask(
     progress: Callable[[str, int], None] = lambda name, total: None,
     *,
     sending: bool = False,
-    meanwhile: Callable[[], object] = lambda: None,
+    while_waiting: Callable[[], object] = lambda: None,
 ) -> ProbedNode:
     """Runs all probes, and returns the current state of the node.
 
-    `progress` is called as by `gather`. `meanwhile` is called once, to use the time that the probes
+    `progress` is called as by `gather`. `while_waiting` is called once, to use the time that the probes
     wait."""
     # The modules of the probes are imported while crm_mon runs.
     initial = gather(
-        world, [Probe(ClusterState, "glance", initial_state)], meanwhile=partial(declared, "PROBES")
+        world,
+        [Probe(ClusterState, "glance", initial_state)],
+        while_waiting=partial(declared, "PROBES"),
     )
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
     in_order = sorted(all_probes(sending=sending), key=lambda probe: not probe.waits)
     watched = {probe: WatchedWorld(world, shared, sends=probe.sends) for probe in in_order}
-    gathered = gather(world, _with_head_start(watched), progress, meanwhile=meanwhile)
+    gathered = gather(world, _with_head_start(watched), progress, while_waiting=while_waiting)
     facts = {**gathered.facts, Gaps: _collect_gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: recheck_state(world, state, before))

@@ -78,14 +78,16 @@ def pings(world: World) -> Pings | Unknown:
 
     def with_hosts(ping: Ping) -> Ping:
         route = by_peer[ping.peer]
-        ping = ping._replace(own=route.own, node=names[route.listed])
+        ping = ping._replace(own=route.own, node=names[route.peer_in_nodelist])
         macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
         # Some networks answer no ARP probes. So if the peer answers pings, the lack of an ARP answer says
         # nothing, and `macs` stays unknown.
         known = on_link.get(ping.peer) in replies.interfaces and (macs or not ping.answered)
         return ping._replace(macs=macs) if known else ping
 
-    own_names = {node.label for node in conf.nodes} - {names[route.listed] for route in routes}
+    own_names = {node.label for node in conf.nodes} - {
+        names[route.peer_in_nodelist] for route in routes
+    }
     return Pings(
         tuple(with_hosts(ping) for ping in replies.pings if ping.peer in by_peer),
         tuple(answer for answer in answers if answer.address in by_address),

@@ -305,7 +305,7 @@ def resolve_names(world: World) -> Names | Unknown:
     unique = list(dict.fromkeys(name.lower() for name in wanted if isinstance(parse(name), Name)))[
         :NAMES_MAX
     ]
-    if world.instant or not unique:
+    if world.answers_instantly or not unique:
         return Names(tuple(_resolve_name(world, name) for name in unique))
     from concurrent.futures import ThreadPoolExecutor
 

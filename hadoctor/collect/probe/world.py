@@ -180,7 +180,7 @@ class World(Protocol):
         """Returns whether the queries run as root, so that all files can be read."""
 
     @property
-    def instant(self) -> bool:
+    def answers_instantly(self) -> bool:
         """Returns whether all answers are available at once. Threads then gain nothing, but cost memory."""
 
     @property
@@ -207,7 +207,7 @@ class World(Protocol):
 class DirectWorld:
     """Default methods of `World`, for all worlds that are not reached over a network."""
 
-    instant = False
+    answers_instantly = False
     route = None
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:

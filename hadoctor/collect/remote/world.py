@@ -72,8 +72,8 @@ class Remote:
 
     Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
 
-    instant = False
-    """See `World.instant`: each answer takes a round trip."""
+    answers_instantly = False
+    """See `World.answers_instantly`: each answer takes a round trip."""
 
     def __init__(self, connection: Connection, *, one_poll: bool = True) -> None:
         self.connection = connection

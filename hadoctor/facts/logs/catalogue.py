@@ -42,7 +42,7 @@ class Wording(NamedTuple):
     """Sample lines, each with the values that `pattern` should extract."""
 
     @property
-    def needs(self) -> list[list[str]]:
+    def required_texts(self) -> list[list[str]]:
         """Returns lists of alternative texts. Every matching line contains one text from each list. The
         texts are in lower case and without digits."""
         # Matches a group that is not optional and has only words as alternatives, such as `(?:up|down)`.
@@ -187,7 +187,7 @@ def search_keys(*, pasted: bool = False) -> list[SearchKey]:
     named = " ".join(f"{kind.until} {kind.unless} {kind.then} {kind.undone}" for kind in kinds)
     wanted = {*message_kinds("history"), *named.split()}
     keys = [
-        (wording.clue.translate(_DIGITS), wording.needs, kind.event, kind.context)
+        (wording.clue.translate(_DIGITS), wording.required_texts, kind.event, kind.context)
         for kind in kinds
         if kind.event in wanted
         for wording in kind.wordings
@@ -264,7 +264,7 @@ class MessageExplanation(NamedTuple):
     """The conditions for which the message gives the reason; empty if it only reports a symptom, which is
     then in `shows`."""
     shows: Condition
-    owned: bool = False
+    has_own_rule: bool = False
     """Whether a specific rule of the family RUN009 reports this kind, instead of the general rule
     RUN300."""
 

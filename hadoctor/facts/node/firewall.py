@@ -26,7 +26,7 @@ from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
 def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
     """Returns the rules and drop policies as texts to compare; None if some rules may be missing."""
     ruleset = firewall.rules()
-    if ruleset.doubts:
+    if ruleset.why_incomplete:
         return None
     chains = ((table, chain) for table in ruleset.tables for chain in table.chains.values())
     closed = (
@@ -40,7 +40,7 @@ def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
 @compared(
     topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES,
     whole=VARYING,
-    rules=Field("firewall rule {}", read=_comparable_rules, moves=True),
+    rules=Field("firewall rule {}", read=_comparable_rules, moves_with_resources=True),
 )
 class Firewall(NamedTuple):
     """The output of each tool; empty if a tool has no rules."""
@@ -64,14 +64,19 @@ class Firewall(NamedTuple):
             iptables.read(self.ip6tables, 6),
             iptables.read(self.legacy, 4),
             iptables.read(self.legacy6, 6),
-            RuleSet(blind=self.blind),
+            RuleSet(why_unreadable=self.blind),
         )
 
 
 # The firewall rules that the host will have after the next reboot.
 
 
-@compared("firewall at boot", SymptomTopic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))
+@compared(
+    "firewall at boot",
+    SymptomTopic.NONE,
+    files="file {}",
+    firewall=Field(nature=Nature.NODE_SPECIFIC),
+)
 class BootFirewall(NamedTuple):
     """The firewall rules after the next reboot. The fact is Unknown if they cannot be determined, e.g.
     because a tool generates its rules when it starts."""

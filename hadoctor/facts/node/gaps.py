@@ -149,6 +149,7 @@ def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
             )
         cluster = facts.get(ClusterState)
         if isinstance(cluster, ClusterState):
+            # `at_work` means that Pacemaker is still starting or stopping resources.
             if cluster.starting or cluster.at_work:
                 yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
             discarded = facts.get(DiscardedCibs)

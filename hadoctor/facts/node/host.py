@@ -350,8 +350,10 @@ class UsedFile(NamedTuple):
     network=Field("sysctl {}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, partial=True),
     kernel=Field("sysctl {}", topic=_DAEMONS_AND_RESOURCES, partial=True),
     boot=Field("kernel option {}", topic=SymptomTopic.DAEMONS),
-    routing=Field("{}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, moves=True),
-    mounts=Field("mount {}", topic=_DAEMONS_AND_RESOURCES, moves=True),
+    routing=Field(
+        "{}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, moves_with_resources=True
+    ),
+    mounts=Field("mount {}", topic=_DAEMONS_AND_RESOURCES, moves_with_resources=True),
     limits=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
     accounts=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
     settings=Field("{}", topic=_DAEMONS_AND_RESOURCES),

@@ -25,9 +25,9 @@ if TYPE_CHECKING:
 
 @compared(
     topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES,
-    hostname=Field("host name", Nature.OWN),
-    stored_hostname=Field("/etc/hostname", Nature.OWN),
-    machine=Field("machine ID", Nature.OWN),
+    hostname=Field("host name", Nature.NODE_SPECIFIC),
+    stored_hostname=Field("/etc/hostname", Nature.NODE_SPECIFIC),
+    machine=Field("machine ID", Nature.NODE_SPECIFIC),
     os_id=VARYING,
     os_version=VARYING,
     os_name="operating system",
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     pacemaker="release of Pacemaker",
     crmsh=Field("release of crmsh", topic=SymptomTopic.NONE),
     packages="release of {}",
-    initiator=Field("iSCSI initiator name", Nature.OWN),
-    host_nqn=Field("NVMe host name", Nature.OWN),
+    initiator=Field("iSCSI initiator name", Nature.NODE_SPECIFIC),
+    host_nqn=Field("NVMe host name", Nature.NODE_SPECIFIC),
     pcs=Field("pcs installed", topic=SymptomTopic.NONE),
 )
 class Identity(NamedTuple):

@@ -56,7 +56,7 @@ class KnetLinks(NamedTuple):
     links: tuple[LinkState, ...]
 
     @property
-    def reached(self) -> frozenset[int]:
+    def connected_nodeids(self) -> frozenset[int]:
         """Returns the IDs of the nodes to which at least one link is connected."""
         return frozenset(link.nodeid for link in self.links if link.connected)
 

@@ -124,24 +124,24 @@ class Log(NamedTuple):
     complaints: tuple[Complaint, ...] = ()
     """What went wrong in pasted lines: see `find_complaints`."""
 
-    def between(self, since: float, until: float = float("inf")) -> list[Event]:
+    def events_between(self, since: float, until: float = float("inf")) -> list[Event]:
         """Returns the events of a period. Events without a time count as the latest."""
         return [event for event in self.events if since <= (event.time or self.now) < until]
 
-    def counted(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
+    def symptoms_between(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
         """Returns the symptoms in a period."""
-        return tuple(_count_symptoms(self.between(since, until), running=self.running))
+        return tuple(_count_symptoms(self.events_between(since, until), running=self.running))
 
-    def latest(self, seconds: float, kind: str, **values: str) -> list[Event]:
+    def recent_events(self, seconds: float, kind: str, **values: str) -> list[Event]:
         """Returns the events of a kind that have these values, from the last `seconds` of the current
         period."""
-        recent = self.between(max(self.since, self.now - seconds))
+        recent = self.events_between(max(self.since, self.now - seconds))
         matches = (event for event in recent if values.items() <= event.values.items())
         return max(_group_by_log(matches, kind), key=len, default=[])
 
     def summarized(self) -> Log:
         """Returns a copy with the summaries computed from the events."""
-        recent = self.between(self.since)
+        recent = self.events_between(self.since)
         # Pasted lines may be from different time zones, so their times do not show which failures came
         # before the last start.
         recent = recent if self.pasted else _without_earlier_failures(recent)
@@ -206,7 +206,7 @@ class LogStorage(NamedTuple):
     """Other persistent logs: rsyslogd, syslog-ng, or corosync's log file."""
 
     @property
-    def lost(self) -> bool:
+    def is_lost_at_reboot(self) -> bool:
         """Returns whether a reboot deletes the journal."""
         return self.storage in ("volatile", "none") or (self.storage == "auto" and not self.folder)
 

@@ -26,7 +26,7 @@ class Absent(NamedTuple):
     """A node that is missing from the ring. `line` is the line of output that shows this."""
 
     name: str
-    said: str
+    description: str
     """A short description that begins with the node's name, such as 'n2 has left'."""
     line: str
     routes: tuple[Route, ...]
@@ -76,7 +76,8 @@ def without_old_answers(routes: Routes, running: RunningMap, log: Log | Unknown)
     def is_current(route: Route) -> bool:
         if isinstance(log, Unknown):
             return False
-        owner = running.owner(route.listed)
+        owner = running.owner(route.peer_in_nodelist)
+        # `downs` has an entry for each link that went down according to the log.
         losses = (
             *(down.last for down in log.downs if owner and down.nodeid == owner.nodeid),
             *(symptom.last for symptom in log.symptoms if symptom.kind == "node-lost"),
@@ -102,7 +103,9 @@ def _describe_absent(
     status = "has left" if member else "has not been seen since corosync started here"
     states = [state for state in (links.links if links else ()) if state.nodeid == node.nodeid]
     node_routes = [
-        route for route in (routes.routes if routes else ()) if running.owner(route.listed) == node
+        route
+        for route in (routes.routes if routes else ())
+        if running.owner(route.peer_in_nodelist) == node
     ]
     direct = tuple(route for route in node_routes if not route.gateway)
     details = (
@@ -138,7 +141,7 @@ def _describe_links(name: str, states: list[LinkState]) -> str:
 
 def _describe_neighbours(hops: tuple[Route, ...]) -> list[str]:
     reachable = [hop for hop in hops if hop.neighbour == "REACHABLE"]
-    unanswered = [hop for hop in hops if hop.unanswered]
+    unanswered = [hop for hop in hops if hop.is_next_hop_unresolved]
     lines = [
         f"{hop.peer}{_mac_suffix(hop)} answered on {hop.interface} within the last minute"
         for hop in reachable
@@ -182,7 +185,7 @@ class Membership(NamedTuple):
     absent: tuple[Absent, ...]
     origin: str
     """The command that this information comes from."""
-    lacking: int = 0
+    unattributed_votes: int = 0
     """The number of missing votes, if it is unknown which nodes they belong to. `configured` then counts
     votes."""
 
@@ -233,7 +236,7 @@ def _membership_without_cmap(facts: Facts) -> Membership | None:
         membership = Membership(len(ids) + len(never_seen), missing, "corosync-cmapctl")
     elif isinstance(knet, KnetLinks):
         ids = {link.nodeid for link in knet.links}
-        disconnected = sorted(ids - knet.reached)
+        disconnected = sorted(ids - knet.connected_nodeids)
         missing = tuple(
             absent_node(nodeid, "is connected on no link", f"nodeid {nodeid}")
             for nodeid in disconnected
@@ -242,7 +245,7 @@ def _membership_without_cmap(facts: Facts) -> Membership | None:
         membership = Membership(max(len(ids) + 1, len(names)), missing, "corosync-cfgtool -s")
     if isinstance(quorum, Unknown) or not quorum.total or (membership and membership.absent):
         return membership
-    origin, lacking = "corosync-quorumtool -s", quorum.lacking
+    origin, lacking = "corosync-quorumtool -s", quorum.missing_node_votes
     present = {voter.nodeid for voter in quorum.voters if voter.nodeid}
     all_listed = sum(voter.votes for voter in quorum.voters) == quorum.total
     # If the listed voters account for all votes, the other nodes of corosync.conf are the missing ones.

@@ -43,12 +43,12 @@ class Route(NamedTuple):
     """Whether a route or rule of type blackhole, prohibit or unreachable is why there is no route."""
 
     @property
-    def listed(self) -> str:
+    def peer_in_nodelist(self) -> str:
         """Returns the peer as the nodelist has it."""
         return self.written or self.peer
 
     @property
-    def unanswered(self) -> bool:
+    def is_next_hop_unresolved(self) -> bool:
         """Returns whether the kernel has failed to find the hardware address of the next hop."""
         return self.neighbour in ("FAILED", "INCOMPLETE")
 
@@ -69,7 +69,9 @@ class NetworkRoute(NamedTuple):
     interface: str
 
 
-@compared(topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, routes=Field(moves=True))
+@compared(
+    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, routes=Field(moves_with_resources=True)
+)
 class NetworkRoutes(NamedTuple):
     """The networks that can be reached without a router (`ip -j -4 route show scope link`), and all IPv6
     routes (`ip -j -6 route show`): the agent IPaddr2 looks for the network of its address in these."""

@@ -148,7 +148,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
     failing = capture.complete and errors >= MIN_PACKETS
     trails = []
     for route in (
-        route for route in routes.routes if route.link in ports and route.listed in names
+        route for route in routes.routes if route.link in ports and route.peer_in_nodelist in names
     ):
         port = ports[route.link]
         incoming = [
@@ -162,7 +162,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
         )
         trails.append(
             Trail(
-                names[route.listed],
+                names[route.peer_in_nodelist],
                 0,
                 route,
                 port,
@@ -211,7 +211,7 @@ def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNo
     """Yields the route on each link to each other node of the running nodelist whose address is known."""
     local_member, route_by_peer = (
         running.member(running.local_nodeid),
-        {(route.link, route.listed): route for route in routes.routes},
+        {(route.link, route.peer_in_nodelist): route for route in routes.routes},
     )
     for node in (node for node in running.nodes if local_member and node != running.own):
         member = running.member(node.nodeid)
@@ -371,7 +371,7 @@ def _must_leave(route: Route, running: RunningMap, traffic: Traffic, knet: Excha
 def _would_be_captured(route: Route, traffic: Traffic) -> bool:
     """Returns whether the capture would show packets sent on this route. Packets to a host that does not
     answer ARP requests stay in the kernel, and IPsec hides packets."""
-    waiting = route.unanswered or (route.gateway or route.peer) in traffic.unresolved
+    waiting = route.is_next_hop_unresolved or (route.gateway or route.peer) in traffic.unresolved
     return bool(route.interface) and not (waiting or traffic.encrypted)
 
 

@@ -69,7 +69,7 @@ class Ping(NamedTuple):
         return self.received > 0 and not self.limited and lost >= max(3, LOSSY_SHARE * self.sent)
 
     @property
-    def contested(self) -> bool:
+    def has_several_macs(self) -> bool:
         """Returns whether several hardware addresses answered."""
         return len(self.macs or ()) > 1
 

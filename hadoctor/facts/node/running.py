@@ -278,7 +278,7 @@ class QuorumState(NamedTuple):
     voters: tuple[Voter, ...] = ()
 
     @property
-    def lacking(self) -> int:
+    def missing_node_votes(self) -> int:
         """Returns the number of missing votes of nodes; 0 if all missing votes may belong to a quorum
         device."""
         missing = max(0, self.expected - self.total)
@@ -402,7 +402,7 @@ def differences(
         # A change between a name and an address may be the same address, so no more than a reload is asked
         # for.
         needs[key] = max(
-            Needs.RELOAD if edit.by_name else edit.needs, needs.get(key, Needs.NOTHING)
+            Needs.RELOAD if edit.by_name else edit.required_action, needs.get(key, Needs.NOTHING)
         )
 
     def with_needs(difference: Difference) -> Difference:

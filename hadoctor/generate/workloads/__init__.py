@@ -73,10 +73,10 @@ class WorkloadTable(NamedTuple):
             self.values.report_key((*path, name), f"remove {name}: it follows from the other keys")
         return {**fixed, **defaults, **configured}
 
-    def require_nodes(self, cluster: Description, *, fits: bool, words: str) -> None:
-        """Reports an error unless the number of nodes `fits`. `words` describes the required number."""
-        if cluster.nodes and not fits:
-            message = f"[{dotted_path(self.path)}] needs {words}, not {len(cluster.nodes)}"
+    def require_nodes(self, cluster: Description, *, count_fits: bool, required_count: str) -> None:
+        """Reports an error unless the number of nodes fits. `required_count` is that number in words."""
+        if cluster.nodes and not count_fits:
+            message = f"[{dotted_path(self.path)}] needs {required_count}, not {len(cluster.nodes)}"
             self.values.report_key(self.path, message)
 
     def require_distribution(self, cluster: Description, names: tuple[str, ...]) -> None:

@@ -42,7 +42,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         "replication_port",
         "parameters",
     )
-    section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
+    section.require_nodes(cluster, count_fits=len(cluster.nodes) == 2, required_count="2 nodes")
     section.require_distribution(cluster, DISTRIBUTIONS)
     resource = section.required("resource", ID)
     port = section.port("replication_port", 7788)
@@ -171,8 +171,8 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.allow("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
     section.require_nodes(
         cluster,
-        fits=len(cluster.nodes) >= 3,
-        words="at least 3 nodes (one may be a configuration-only replica)",
+        count_fits=len(cluster.nodes) >= 3,
+        required_count="at least 3 nodes (one may be a configuration-only replica)",
     )
     name = section.required("availability_group", ID)
     port = section.port("replication_port", 5022)

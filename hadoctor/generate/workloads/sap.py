@@ -69,7 +69,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[hana]`: a promotable clone for the database, the clones that watch it, and a
     floating IP on the primary."""
     section.allow("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
-    section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
+    section.require_nodes(cluster, count_fits=len(cluster.nodes) == 2, required_count="2 nodes")
     provider = sap_provider(section, cluster)
     sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
     angi = section.required("agents", _HANA_AGENTS) != "classic"
@@ -212,7 +212,9 @@ class _Instance(NamedTuple):
 def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[s4hana]`: a group for ASCS and one for ERS, which avoid each other's node."""
     section.allow("sid", "ascs", "ers")
-    section.require_nodes(cluster, fits=len(cluster.nodes) >= 2, words="at least 2 nodes")
+    section.require_nodes(
+        cluster, count_fits=len(cluster.nodes) >= 2, required_count="at least 2 nodes"
+    )
     provider = sap_provider(section, cluster)
     sid = section.required("sid", SID)
     ascs, ers = (

@@ -48,7 +48,7 @@ class LoadedCib(NamedTuple):
     @property
     def accepted(self) -> bool:
         """Returns whether Pacemaker accepts the CIB. Text that it only drops does not prevent that."""
-        return not any(refusal.refused for refusal in self.refusals)
+        return not any(refusal.rejects_configuration for refusal in self.refusals)
 
 
 def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
@@ -213,6 +213,7 @@ def may_have_features_of(target: Target, since: Release) -> bool:
 
     Distributions backport both within a series such as 2.1. So only the series (the first two numbers) is
     compared, unless the user asked for an exact release."""
+    # `pinned` means that the user has asked for exactly this release.
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 

@@ -55,7 +55,7 @@ class LoadedCrm(NamedTuple):
     """Statements of a script that contain shell variables; they are not read."""
     batch: bool = False
     """Whether the session is input for `crm configure < FILE`."""
-    elsewhere: tuple[Span, ...] = ()
+    undefined_names: tuple[Span, ...] = ()
     """Names that a session uses but does not define: they may exist in the cluster."""
 
     @property
@@ -63,7 +63,7 @@ class LoadedCrm(NamedTuple):
         """Returns whether `crm -F configure load update` accepts the text for an empty CIB."""
         if self.session is not None:
             return self.commented
-        return not any(refusal.refused for refusal in self.refusals)
+        return not any(refusal.rejects_configuration for refusal in self.refusals)
 
     @property
     def is_fully_parsed(self) -> bool:
@@ -162,7 +162,7 @@ def _find_lost_word(statement: Span, expanded: dict[int, bool]) -> ConfigRefusal
     `expanded` maps each line that passes through a POSIX shell to whether it is in a here-document."""
     if not expanded or statement.line not in expanded:
         return None
-    return next(check_shell_quoting(statement, document=expanded[statement.line]), None)
+    return next(check_shell_quoting(statement, in_here_document=expanded[statement.line]), None)
 
 
 # Names used in a session may exist in the cluster where it was typed.
@@ -243,7 +243,7 @@ def assemble(
     assembler.refusals.extend(check_constraint_resources(assembler.objects, assembler.names))
     if dialect.crmsh.since("4.6.2"):
         assembler.refusals.extend(check_fatal_errors(assembler.objects, dialect.crmsh))
-    if not any(refusal.refused for refusal in assembler.refusals):
+    if not any(refusal.rejects_configuration for refusal in assembler.refusals):
         assembler.refusals.extend(check_round_trip(assembler.objects, source, dialect.crmsh))
     refusals = sorted(assembler.refusals, key=lambda refusal: (refusal.at.start, refusal.at.end))
     return Assembly(

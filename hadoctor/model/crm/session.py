@@ -111,13 +111,13 @@ def statement_of(command: str) -> str:
     return command[match.end() :].strip() if match and match["configure"] else ""
 
 
-def check_shell_quoting(statement: Span, *, document: bool) -> Iterator[ConfigRefusal]:
+def check_shell_quoting(statement: Span, *, in_here_document: bool) -> Iterator[ConfigRefusal]:
     """Yields an error for each word of the crm language that a POSIX shell treats as a variable or a
     comment.
 
-    `document` says whether the statement is in a here-document."""
+    `in_here_document` says whether the statement is in a here-document."""
     source, start, end = statement
-    pattern = re.compile(_LOST_IN_HEREDOC if document else _LOST_ON_COMMAND_LINE)
+    pattern = re.compile(_LOST_IN_HEREDOC if in_here_document else _LOST_ON_COMMAND_LINE)
     for match in pattern.finditer(source.text, start, end):
         if match.lastgroup:
             meaning = "a variable and removes it" if match["lost"] else "the start of a comment"

@@ -95,8 +95,8 @@ def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
             # Prefer a rule that matches the packet to the policy of a chain, which has the number 0: the
             # rule is more informative.
             allowed = chain_verdict.rule
-    if undecided is None and ruleset.doubts:
-        return Undecided(None, ruleset.doubts[0])
+    if undecided is None and ruleset.why_incomplete:
+        return Undecided(None, ruleset.why_incomplete[0])
     return undecided or Allowed(allowed)
 
 
@@ -462,7 +462,7 @@ def _source_type(packet: Packet) -> str | None:
         return "local"
     # In IPv6, a sender to which there is no route has the type unreachable, not unicast. So the type is
     # unknown if no route back leads through this interface.
-    return "unicast" if packet.family == 4 or packet.returns is not False else None
+    return "unicast" if packet.family == 4 or packet.has_symmetric_route is not False else None
 
 
 def _destination_type(packet: Packet) -> str:
@@ -472,6 +472,6 @@ def _destination_type(packet: Packet) -> str:
 
 
 def _return_route(packet: Packet) -> str | None:
-    if packet.returns is None or packet.direction is Direction.OUT:
+    if packet.has_symmetric_route is None or packet.direction is Direction.OUT:
         return None
-    return "found" if packet.returns else "missing"
+    return "found" if packet.has_symmetric_route else "missing"

@@ -47,10 +47,10 @@ def read(text: str) -> RuleSet:
     except (ValueError, RecursionError) as error:
         # This also happens without damage to the text: nft 1.0.6 stops its output halfway if a table is
         # dormant.
-        return RuleSet(blind=(f"{_UNREADABLE}: {error}",))
+        return RuleSet(why_unreadable=(f"{_UNREADABLE}: {error}",))
     objects = content.get("nftables") if isinstance(content, dict) else None
     if not isinstance(objects, list):
-        return RuleSet(blind=(f"{_UNREADABLE}: there is no list 'nftables' in it",))
+        return RuleSet(why_unreadable=(f"{_UNREADABLE}: there is no list 'nftables' in it",))
     return _RuleSetBuilder(objects).ruleset()
 
 

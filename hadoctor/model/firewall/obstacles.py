@@ -47,7 +47,7 @@ class FirewallObstacle(NamedTuple):
 
     standing: Passage
     """Whether the packets are blocked, pass only as replies, or have an unknown verdict."""
-    what: str
+    description: str
     """A description of the packets for messages, e.g. `udp/5405 from 10.0.0.2 and 1 more`."""
     place: str
     """Table and chain of the decisive rule."""
@@ -113,9 +113,10 @@ def _preposition(packet: Packet) -> str:
 
 
 class ExposedPort(NamedTuple):
-    """A rule that accepts packets to a cluster port from any address. `what` is the protocol and port."""
+    """A rule that accepts packets to a cluster port from any address. `description` is the protocol and
+    port."""
 
-    what: str
+    description: str
     rule: FirewallRule
 
 
@@ -184,7 +185,7 @@ def closed_port(
             EPHEMERAL,
             single_port(port),
             interface,
-            returns=True,
+            has_symmetric_route=True,
         )
         result = verdict(ruleset, packet)
         return result, bool(result.rule and _named_ports(result.rule.text, packet))
@@ -326,7 +327,7 @@ def accepted_from_anywhere(
         probe = packet._replace(
             source=outside_address,
             state=ConnectionState.NEW,
-            returns=True,
+            has_symmetric_route=True,
             replies=False,
             peer="",
             service="",

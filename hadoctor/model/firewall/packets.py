@@ -70,7 +70,7 @@ class Packet(NamedTuple):
     state: ConnectionState = ConnectionState.NEW
     destination_kind: DestinationKind = DestinationKind.UNICAST
     """Whether the destination is a single host, a multicast group or a broadcast address."""
-    returns: bool | None = None
+    has_symmetric_route: bool | None = None
     """For an incoming packet: whether the route back to its sender uses the same interface."""
     replies: bool = False
     """Whether both ends use the same two ports, so that each packet counts as a reply to a packet of the
@@ -154,7 +154,7 @@ class Host(NamedTuple):
     """The node's addresses, with their interfaces."""
     names: Mapping[str, Literal] = {}
     """The resolved names of the nodelist."""
-    returns: Mapping[tuple[Literal, Literal], str] = {}
+    interfaces_to_peers: Mapping[tuple[Literal, Literal], str] = {}
     """The outgoing interface for packets to a peer, by local address and peer address."""
 
 
@@ -165,7 +165,7 @@ class PeerConnection(NamedTuple):
     """The local address."""
     peer: Literal
     interface: str
-    returns: bool | None
+    has_symmetric_route: bool | None
     """Whether the route to the peer uses `interface`; None if unknown."""
     label: str
     """The name of the peer."""
@@ -217,7 +217,7 @@ def connection_to(host: Host, local: Literal, peer: Literal, label: str) -> Peer
     """Returns the connection from a local address to a peer, with its interface and whether the route to
     the peer uses that interface."""
     interface = host.interfaces.get(local, "")
-    route_interface = host.returns.get((local, peer))
+    route_interface = host.interfaces_to_peers.get((local, peer))
     return PeerConnection(
         local,
         peer,
@@ -253,7 +253,7 @@ def packet_pair(
         from_port,
         to_port,
         connection.interface,
-        returns=connection.returns,
+        has_symmetric_route=connection.has_symmetric_route,
         replies=replies,
         service=service,
         peer=connection.label,
@@ -409,7 +409,7 @@ def qnetd_packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
 
 def _local_address(host: Host, peer: Literal) -> Literal | None:
     """Returns the local address with a known route to the peer, or else the first one that may reach it."""
-    for local, routed_peer in host.returns:
+    for local, routed_peer in host.interfaces_to_peers:
         if routed_peer == peer:
             return local
     return next((local for local in host.interfaces if _may_reach(local, peer)), None)

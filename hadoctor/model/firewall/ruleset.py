@@ -181,16 +181,16 @@ class Table(NamedTuple):
 
 class RuleSet(NamedTuple):
     tables: tuple[Table, ...] = ()
-    blind: tuple[str, ...] = ()
+    why_unreadable: tuple[str, ...] = ()
     """The reasons why some rules of the node could not be read."""
     tables_hidden_from_iptables: tuple[str, ...] = ()
     """The tables that iptables cannot show, but nft may."""
 
     @property
-    def doubts(self) -> tuple[str, ...]:
+    def why_incomplete(self) -> tuple[str, ...]:
         """Returns why rules of the node may be missing here. No packet is certain to be accepted then."""
         return (
-            *self.blind,
+            *self.why_unreadable,
             *(f"iptables cannot show table {label}" for label in self.tables_hidden_from_iptables),
         )
 
@@ -225,7 +225,7 @@ def combine_rulesets(*parts: RuleSet) -> RuleSet:
         for label in part.tables_hidden_from_iptables
         if label not in nft_labels
     )
-    return RuleSet(tables, tuple(why for part in parts for why in part.blind), unseen)
+    return RuleSet(tables, tuple(why for part in parts for why in part.why_unreadable), unseen)
 
 
 # Sets of values, and membership tests. `None` means 'uncertain' throughout this package.

@@ -140,7 +140,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.TEXT,
         "which ring the section describes, in corosync 2",
         since="3.0",
-        dead="linknumber replaces it; without linknumber, a section configures link 0",
+        why_ignored="linknumber replaces it; without linknumber, a section configures link 0",
         source="daemon",
     ),
     Option(
@@ -175,7 +175,7 @@ OPTIONS: tuple[Option, ...] = (
         "address or network of the local interface",
         since="3.1.11",
         transports="udp",
-        dead=_UDP_NOT_BUILT,
+        why_ignored=_UDP_NOT_BUILT,
         source="daemon",
     ),
     Option(
@@ -203,7 +203,7 @@ OPTIONS: tuple[Option, ...] = (
         "multicast address; must still be an address",
         since="3.1.11",
         transports="udp",
-        dead=_UDP_NOT_BUILT,
+        why_ignored=_UDP_NOT_BUILT,
         source="daemon",
     ),
     Option(

@@ -196,14 +196,14 @@ OPTIONS: tuple[Option, ...] = (
         Kind.U32,
         "time to wait when a node leaves, in earlier releases",
         unit="ms",
-        dead="corosync checks the value but never uses it",
+        why_ignored="corosync checks the value but never uses it",
         source="daemon",
     ),
     Option(
         "quorum.cancel_wait_for_all",
         Kind.TEXT,
         "ends the wait of wait_for_all in a running cluster",
-        dead="works only with corosync-cmapctl on a running corosync, not in the file",
+        why_ignored="works only with corosync-cmapctl on a running corosync, not in the file",
         source="daemon",
     ),
     Option(
@@ -242,7 +242,7 @@ OPTIONS: tuple[Option, ...] = (
         "quorum.device.master_wins",
         Kind.U8,
         "let the node that gets the vote of the device continue alone",
-        dead="corosync checks the value but never uses it; corosync-qdevice has its own",
+        why_ignored="corosync checks the value but never uses it; corosync-qdevice has its own",
         source="daemon",
     ),
     Option(

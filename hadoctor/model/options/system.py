@@ -51,23 +51,25 @@ _PROCESS = "resources.process.NAME"
 # corosync's parser stores the poll period of memory_used as a number in every release, and the other poll
 # periods as text before 3.0 and as a number since. The service that monitors load and memory expects text,
 # while the service that monitors processes expects a number. Where the two types differ, the service uses
-# its default, so the option is marked as `dead` (without effect).
+# its default, so the option has `why_ignored`.
 _RESOURCE_OPTIONS = (
     _recovery_option(_LOAD, "the load"),
     _maximum_option(
         f"{_LOAD}.max", "load of the last 15 minutes above which the resource has failed"
     ),
     _poll_period_option(_LOAD, "the load", "3000", Kind.TEXT)._replace(until="3.0"),
-    _poll_period_option(_LOAD, "the load", "3000")._replace(since="3.0", dead=_POLL_PERIOD_IGNORED),
+    _poll_period_option(_LOAD, "the load", "3000")._replace(
+        since="3.0", why_ignored=_POLL_PERIOD_IGNORED
+    ),
     _recovery_option(_MEMORY, "the memory"),
     _maximum_option(
         f"{_MEMORY}.max", "share of memory in use above which the resource has failed", "%"
     ),
-    _poll_period_option(_MEMORY, "the memory", "3000")._replace(dead=_POLL_PERIOD_IGNORED),
+    _poll_period_option(_MEMORY, "the memory", "3000")._replace(why_ignored=_POLL_PERIOD_IGNORED),
     _recovery_option(_PROCESS, "the process"),
     _poll_period_option(_PROCESS, "the process", "6000", Kind.TEXT)._replace(
         until="3.0",
-        dead="corosync resets it to 6000 on startup: it reads only a number, but stores a text",
+        why_ignored="corosync resets it to 6000 on startup: it reads only a number, but stores a text",
     ),
     _poll_period_option(_PROCESS, "the process", "6000")._replace(since="3.0"),
     Option(
@@ -298,7 +300,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.TEXT,
         "how two rings are used, in corosync 2",
         since="3.0",
-        dead=_RRP_REMOVED,
+        why_ignored=_RRP_REMOVED,
         source="daemon",
     ),
     *_RRP_OPTIONS,
@@ -311,7 +313,7 @@ OPTIONS: tuple[Option, ...] = (
             since="3.0",
             until="3.1.10",
             reloadable=False,
-            dead=_RRP_REMOVED,
+            why_ignored=_RRP_REMOVED,
             source="daemon",
         )
         for option in _RRP_OPTIONS
@@ -320,35 +322,35 @@ OPTIONS: tuple[Option, ...] = (
         "totem.threads",
         Kind.U32,
         "number of threads that encrypt and send, in earlier releases",
-        dead="corosync accepts the value but never uses it",
+        why_ignored="corosync accepts the value but never uses it",
         source="daemon",
     ),
     Option(
         "totem.vsftype",
         Kind.TEXT,
         "virtual synchrony filter, in corosync 1",
-        dead="corosync 2 and later uses quorum.provider instead",
+        why_ignored="corosync 2 and later uses quorum.provider instead",
         source="daemon",
     ),
     Option(
         "compatibility",
         Kind.TEXT,
         "compatibility with OpenAIS, in corosync 1",
-        dead="it belongs to OpenAIS and corosync 1",
+        why_ignored="it belongs to OpenAIS and corosync 1",
         source="daemon",
     ),
     Option(
         "pload.count",
         Kind.TEXT,
         "number of messages of the built-in load test",
-        dead="corosync stores it as text, but the load test reads only a number",
+        why_ignored="corosync stores it as text, but the load test reads only a number",
         source="daemon",
     ),
     Option(
         "pload.size",
         Kind.TEXT,
         "size of the messages of the built-in load test",
-        dead="corosync stores it as text, but the load test reads only a number",
+        why_ignored="corosync stores it as text, but the load test reads only a number",
         source="daemon",
     ),
 )

@@ -192,7 +192,7 @@ OPTIONS: tuple[Option, ...] = (
         words=("yes", "no"),
         since="3.1.11",
         transports="udp udpu",
-        dead="corosync generates node ids only for udp and udpu, which are no longer built by default",
+        why_ignored="corosync generates node ids only for udp and udpu, which are no longer built by default",
         source="daemon",
     ),
     Option(
@@ -230,7 +230,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.U32,
         "id of this node in earlier releases",
         since="3.1.5",
-        dead="corosync uses the nodeid from the nodelist, or a generated one, and logs a warning",
+        why_ignored="corosync uses the nodeid from the nodelist, or a generated one, and logs a warning",
         source="daemon",
     ),
     # No release rejects a value of secauth: each compares it with one keyword, and treats any other value
@@ -380,7 +380,7 @@ OPTIONS: tuple[Option, ...] = (
         words=("nss", *CIPHERS, "3des"),
         refused_at="load",
         until="3.0",
-        dead="corosync checks the value but uses crypto_cipher and crypto_hash",
+        why_ignored="corosync checks the value but uses crypto_cipher and crypto_hash",
         source="daemon",
     ),
     Option(

@@ -373,7 +373,7 @@ class Traits(NamedTuple):
 
     runs_as: Literal["", "clone", "promotable clone"] = ""
     """The kind of clone that the agent must be in; empty if it also works on its own."""
-    needs: tuple[CloneRequirement, ...] = ()
+    clone_requirements: tuple[CloneRequirement, ...] = ()
     """The meta attributes that the agent requires of its clone."""
     monitor: Literal["needed", "optional", "forbidden"] = "needed"
     """Whether a resource of the agent needs a recurring monitor, may do without one, or must not have

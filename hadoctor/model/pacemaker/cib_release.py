@@ -97,6 +97,7 @@ def effective_target(pacemaker: Pacemaker) -> Target:
     A target stands for a whole series, e.g. 2.1 for 2.1.5. If a later release of that series wrote the
     configuration, and the user did not choose an exact release, the later release applies."""
     target, written_by = pacemaker.target, dc_release(pacemaker)
+    # `pinned` means that the user has asked for exactly this release.
     if (
         written_by
         and not target.pinned

@@ -70,7 +70,7 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     clone = resource.clone
     if clone is None or clone.kind == "bundle":
         return
-    for requirement in resource.agent_traits.needs:
+    for requirement in resource.agent_traits.clone_requirements:
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
         waived = values.boolean(setting_text(resource.param(requirement.waived_by)))

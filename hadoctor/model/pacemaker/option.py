@@ -82,7 +82,7 @@ class PacemakerOption(NamedTuple):
     """The first release in which the option is deprecated."""
     generated: bool = False
     """Whether the cluster sets the option itself."""
-    advanced: bool = False
+    is_for_experts: bool = False
     """Whether the authors of Pacemaker advise most users to leave the option alone."""
     unreadable: str = ""
     """The value that Pacemaker uses instead of an invalid one; empty if it uses the default."""
@@ -104,7 +104,7 @@ class PacemakerOption(NamedTuple):
             return either(self.words)
         return "true or false" if self.type is OptionType.BOOLEAN else self.type.value
 
-    def known_to(self, pacemaker: Target) -> bool:
+    def applies_to(self, pacemaker: Target) -> bool:
         """Returns whether this row describes the option in the given release of Pacemaker."""
         return (not self.since or pacemaker.since(self.since)) and (
             not self.until or pacemaker.before(self.until)

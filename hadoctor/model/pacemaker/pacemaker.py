@@ -1,7 +1,7 @@
 """The typed model of a Pacemaker configuration, which hadoctor's rules take as a parameter.
 
 The model is lenient: it keeps whatever can be understood, even if the schema or the shell rejects it. A
-rule of hadoctor that reports something as missing must check `Pacemaker.partial` first.
+rule of hadoctor that reports something as missing must check `Pacemaker.is_partial` first.
 
 Where a docstring says that a rule decides a value, it means a `<rule>` of the configuration."""
 
@@ -56,8 +56,8 @@ class Pacemaker:
         target: Target,
         *,
         notation: str,
-        partial: bool = False,
-        sure: bool = True,
+        is_partial: bool = False,
+        is_fully_parsed: bool = True,
         has_legacy_schema: bool = False,
         hidden: HiddenParts = HiddenParts.NOTHING,
     ) -> None:
@@ -66,10 +66,10 @@ class Pacemaker:
         """The release of Pacemaker that the configuration is checked against."""
         self.notation = notation
         """The language of the text, in which fixes must be written: `crm`, `cib`, `pcs` or `pcs-config`."""
-        self.partial = partial
+        self.is_partial = is_partial
         """Whether the text is only a part of a configuration, such as statements to load or a pasted
         excerpt. Anything that is missing may then be defined elsewhere."""
-        self.sure = sure
+        self.is_fully_parsed = is_fully_parsed
         """Whether all statements were understood. If not, the objects that they define seem to be
         missing."""
         self.has_legacy_schema = has_legacy_schema
@@ -93,7 +93,7 @@ class Pacemaker:
     def whole(self) -> bool:
         """Returns whether the model holds the whole configuration, so that anything missing is really
         missing."""
-        return self.sure and not self.partial
+        return self.is_fully_parsed and not self.is_partial
 
     @cached_property
     def elements(self) -> tuple[Element, ...]:
@@ -374,8 +374,8 @@ class Sample(Pacemaker):
             configuration,
             original.target,
             notation=original.notation,
-            partial=original.partial,
-            sure=original.sure,
+            is_partial=original.is_partial,
+            is_fully_parsed=original.is_fully_parsed,
             has_legacy_schema=original.has_legacy_schema,
             hidden=original.hidden,
         )

@@ -297,11 +297,15 @@ def is_complete_configuration(pacemaker: Pacemaker) -> bool:
     if pacemaker.whole:
         return True
     # The assumption below is not for pcs. Its output is partial only if it hides statements, and for its
-    # commands collect/inputs/pacemaker.py has already judged this when it set `partial`.
+    # commands collect/inputs/pacemaker.py has already judged this when it set `is_partial`.
     if HiddenParts.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
         return False
     nonempty = {part.tag for part in pacemaker.configuration.children if part.children}
-    return pacemaker.sure and "resources" in nonempty and has_properties(pacemaker.configuration)
+    return (
+        pacemaker.is_fully_parsed
+        and "resources" in nonempty
+        and has_properties(pacemaker.configuration)
+    )
 
 
 def has_properties(configuration: Element) -> bool:

@@ -60,7 +60,7 @@ class Notices(NamedTuple):
     refusals: list[ConfigRefusal]
     """The errors that every release of pcs reports."""
     old_forms: list[OldForm]
-    elsewhere: list[Span]
+    undefined_names: list[Span]
     """Names that a command changes but the text does not define: they may exist in the cluster."""
     unchecked: list[Unchecked]
     """Commands that are understood, but change something that the text does not show."""

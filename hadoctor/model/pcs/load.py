@@ -37,15 +37,15 @@ _NODE_ATTRIBUTE = re.compile(r"#(?:uname|id|kind|is_dc|site-name|cluster-name|he
 class LoadedPcs(NamedTuple):
     """The result of running the pcs commands of a text.
 
-    `old_forms`, `elsewhere` and `unchecked` are described in `Notices`. `confs` holds the corosync.conf of
-    each `cluster setup`, and `excerpt` the corosync options that are set without one. `undone` lists the
-    commands that a later `cib-push` overwrites."""
+    `old_forms`, `undefined_names` and `unchecked` are described in `Notices`. `confs` holds the
+    corosync.conf of each `cluster setup`, and `excerpt` the corosync options that are set without one.
+    `undone` lists the commands that a later `cib-push` overwrites."""
 
     commands: tuple[Invocation, ...]
     configuration: Element
     refusals: tuple[ConfigRefusal, ...]
     old_forms: tuple[OldForm, ...]
-    elsewhere: tuple[Span, ...]
+    undefined_names: tuple[Span, ...]
     not_understood: tuple[Unchecked, ...]
     """The commands that were skipped because hadoctor does not understand them."""
     unchecked: tuple[Unchecked, ...]
@@ -117,7 +117,7 @@ def _run_commands(
         cib.configuration,
         tuple(refusals),
         tuple(cib.notices.old_forms),
-        tuple(cib.notices.elsewhere),
+        tuple(cib.notices.undefined_names),
         tuple(skipped),
         (*cib.notices.unchecked, *pushes),
         tuple(cib.confs.written),

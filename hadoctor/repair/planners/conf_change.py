@@ -58,7 +58,7 @@ class ConfChange(NamedTuple):
 
     before: bytes
     after: bytes
-    needs: Needs
+    required_action: Needs
     corosync: Target
     preparations: tuple[Action, ...] = ()
     """The actions that the nodes need before they can use the new file."""
@@ -85,10 +85,10 @@ def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Part]
         yield from script(cluster, *change.preparations).lines if change.preparations else ()
         yield from diff_lines(PROXMOX_CONF, TextEdit(change.before, change.after))
         yield from _proxmox_lines(cluster, change) if change.before != change.after else ()
-        if change.needs >= Needs.ROLLING_RESTART:
+        if change.required_action >= Needs.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
-    applied = activate(cluster, change.needs, change.on(cluster))
+    applied = activate(cluster, change.required_action, change.on(cluster))
     yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.preparations, *applied)
 
 

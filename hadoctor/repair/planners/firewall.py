@@ -440,7 +440,7 @@ def check_uncertain_rules(
         if blocker.text:
             cures = tuple(cure for cure in context.findings if cure.finding.data == blocker)
             yield context.procedure(
-                f"check whether the firewall drops {blocker.what}",
+                f"check whether the firewall drops {blocker.description}",
                 f"the effect of a rule is uncertain: {blocker.why}",
                 f"The rule in {blocker.place}: {blocker.text}",
                 "Do its counters grow while a link is down?",
@@ -464,7 +464,7 @@ def restrict_to_peers(
     ports: dict[tuple[str, int], list[str]] = {}
     exposures = list(exposed_ports(rules, corosync, host))
     for exposed in exposures:
-        ports.setdefault((exposed.rule.place, exposed.rule.number), []).append(exposed.what)
+        ports.setdefault((exposed.rule.place, exposed.rule.number), []).append(exposed.description)
     for exposed in exposures:
         opened = ports.pop((exposed.rule.place, exposed.rule.number), [])
         table = table_of(rules, exposed.rule)
@@ -481,7 +481,7 @@ def restrict_to_peers(
                 [f"It also allows port {', '.join(extra)}. That does not change."] if extra else []
             )
             cures = tuple(
-                cure for hit, (cure,) in context.with_data(ExposedPort) if hit.what in opened
+                cure for hit, (cure,) in context.with_data(ExposedPort) if hit.description in opened
             )
             yield context.procedure(
                 f"allow {' and '.join(opened)} only from the other nodes",

@@ -98,7 +98,7 @@ def _inspect_lines(name: str, corosync: Corosync) -> Iterator[str]:
 
 def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -> Iterator[Route]:
     for route in routes.routes:
-        owner = running.owner(route.listed)
+        owner = running.owner(route.peer_in_nodelist)
         if owner is not None and owner.name in cluster.missing and route.interface:
             yield route
 
@@ -123,7 +123,7 @@ def _dead_nodes(
     connected = () if isinstance(links, Unknown) else links.links
     alive = {running.name(link.nodeid) for link in connected if link.connected}
     for route in routes:
-        owner = running.owner(route.listed)
+        owner = running.owner(route.peer_in_nodelist)
         if owner is not None and not route.gateway and route.neighbour == "REACHABLE":
             alive.add(owner.name)
     return [name for name in cluster.missing if name not in alive]

@@ -380,7 +380,7 @@ class TaskRunner:
         action, monitor = task.action, self.monitor
         if isinstance(action, WhileStopped):
             monitor.wait_idle(action.nodes)
-            self._alone = self._pass_gate(task, patient=True).alone
+            self._alone = self._pass_gate(task, patient=True).isolated_nodes
             refuse(gate.stop_objections(monitor.latest, action))
             refuse(gate.start_objections(monitor.latest, action))
             refuse(gate.watchdog_objections(monitor.access, monitor.latest, action))

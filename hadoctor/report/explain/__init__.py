@@ -107,9 +107,9 @@ def _section(path: str) -> Iterator[str]:
     if inside:
         yield f"  sections in it: {', '.join(inside)}"
     for key, row in rows.items():
-        if not row.dead:
+        if not row.why_ignored:
             yield f"  {key:{KEY_WIDTH}}  {row.meaning}"
-    dead = [key for key, row in rows.items() if row.dead]
+    dead = [key for key, row in rows.items() if row.why_ignored]
     if dead:
         yield f"  without effect in the newest release: {', '.join(dead)}"
 
@@ -137,20 +137,20 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
         if row.meaning != meaning:
             yield margin + row.meaning
             meaning = row.meaning
-        if row.dead:
-            yield f"{margin}no effect: {row.dead}"
+        if row.why_ignored:
+            yield f"{margin}no effect: {row.why_ignored}"
         yield f"{margin}takes: {_describe_values(row)}"
         if row.default:
             default = f"{row.default} {row.unit}" if row.default.isdigit() else row.default
             yield f"{margin}default: {default.strip()}"
         if row.transports:
             yield f"{margin}counts for transport: {row.transports.replace(' ', ', ')}"
-        if not row.dead:
+        if not row.why_ignored:
             yield f"{margin}a change needs: {describe_needs(row)}"
     if len(versions) == 1 and (versions[0].since or versions[0].until):
         yield f"  known to: corosync {release_range(versions[0].since, versions[0].until)}"
     supported = [
-        name for name, target in TARGETS.items() if any(row.known_to(target) for row in versions)
+        name for name, target in TARGETS.items() if any(row.applies_to(target) for row in versions)
     ]
     if len(supported) < len(TARGETS):
         yield f"  for --target corosync={'|'.join(supported)}; an unknown, ignored key for the others"
@@ -284,7 +284,7 @@ def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
     supported = [
         name
         for name, target in PACEMAKER_TARGETS.items()
-        if any(row.known_to(target) for row in rows)
+        if any(row.applies_to(target) for row in rows)
     ]
     if len(supported) < len(PACEMAKER_TARGETS):
         yield f"  for --target pacemaker={'|'.join(supported)}; an unknown, ignored name for the others"
@@ -306,7 +306,7 @@ def _option_details(row: PacemakerOption) -> Iterator[str]:
         yield f"deprecated from {row.deprecated} on"
     if row.generated:
         yield "written by the cluster itself"
-    if row.advanced:
+    if row.is_for_experts:
         yield "its authors advise to leave it alone unless you know why"
 
 
@@ -396,7 +396,7 @@ def _page(metadata: Agent) -> Iterator[str]:
 def _requirements(agent_traits: Traits) -> Iterator[str]:
     if agent_traits.runs_as:
         yield f"  must run as a {agent_traits.runs_as}"
-    for need in agent_traits.needs:
+    for need in agent_traits.clone_requirements:
         waived = f", or {need.waived_by} is set" if need.waived_by else ""
         yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.values)}{waived}"
     if agent_traits.monitor == "forbidden":

@@ -57,9 +57,9 @@ MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edi
 def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
     yield [("path", "corosync.conf"), ("dim", _describe_baseline(plan))]
     # Index 1 of an entry of NEEDS is its label, and index 2 its summary.
-    width = max((len(NEEDS[edit.needs][1]) for edit in plan.edits), default=0)
+    width = max((len(NEEDS[edit.required_action][1]) for edit in plan.edits), default=0)
     for edit in plan.edits:
-        style, label, _ = NEEDS[edit.needs]
+        style, label, _ = NEEDS[edit.required_action]
         what, place = _describe_edit(edit, printable), printable(_location(edit))
         yield [(style, f"  {label:{width}}  "), HANG, ("", what), ("dim", f"  {place}")]
         for why in _reasons(edit):
@@ -93,7 +93,7 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
     if plan.edits:
         rows = (
             (
-                NEEDS[edit.needs][1],
+                NEEDS[edit.required_action][1],
                 _describe_edit(edit, code_span),
                 code_span(_location(edit)),
                 "; ".join(_reasons(edit)),
@@ -113,7 +113,7 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
         "outcome": plan.outcome.word,
         "release": plan.release or None,
         "running": plan.running,
-        "needs": _needs_name(plan.needs),
+        "needs": _needs_name(plan.required_action),
         "rejected": plan.rejected or None,
         "unknown": list(plan.unknown),
         "edits": [
@@ -124,7 +124,7 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
                 "old": None if edit.key == NODE_PATH else _masked_value(edit.old),
                 "new": None if edit.key == NODE_PATH else _masked_value(edit.new),
                 "place": _location(edit),
-                "needs": _needs_name(edit.needs),
+                "needs": _needs_name(edit.required_action),
                 "fails_reload": edit.fails_reload,
                 "why": "; ".join(_reasons(edit)) or None,
             }
@@ -212,12 +212,12 @@ def _summary(plan: CorosyncPlan, quote: Quote) -> Iterator[str]:
     if plan.rejected:
         yield f"Corosync would not start with this file: {quote(plan.rejected)}"
     elif plan.edits:
-        yield NEEDS[plan.needs][2]
+        yield NEEDS[plan.required_action][2]
     elif not plan.unknown:
         yield "No setting of corosync changes."
     if plan.loses_quorum:
         yield "The cluster is without quorum in between."
-    elif plan.needs < Needs.FULL_STOP and any(
+    elif plan.required_action < Needs.FULL_STOP and any(
         step.action is CorosyncAction.STOP for step in plan.steps
     ):
         yield "Services on the removed nodes move or stop."

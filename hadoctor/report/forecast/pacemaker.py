@@ -241,7 +241,7 @@ def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
     where_width = max((len(row.where) for row in rows), default=0)
     for row in rows:
         yield [
-            ("error" if row.kind.disturbs else "good", f"  {row.kind.value:9}"),
+            ("error" if row.kind.interrupts_service else "good", f"  {row.kind.value:9}"),
             ("plain", printable(f"{row.names:{names_width}}  {row.where:{where_width}}")),
             ("dim", printable(row.link and f"  {row.link}")),
         ]
@@ -291,7 +291,7 @@ def _cells(cause: ActionCause) -> Iterator[list[str]]:
     first = "<br>".join(filter(None, (_cause_heading(cause), *edits)))
     rows = _rows(cause.actions, cause, _NO_LIMIT)
     for number, (kind, *texts) in enumerate(rows):
-        action = f"**{kind.value}**" if kind.disturbs else kind.value
+        action = f"**{kind.value}**" if kind.interrupts_service else kind.value
         yield ["" if number else first, action, *(text and code_span(text) for text in texts)]
     if not rows:
         yield [first, "", "", "", ""]
@@ -335,7 +335,7 @@ def _action_object(action: PredictedAction) -> dict[str, Any]:
         "resource": action.resource or None,
         "node": action.node,
         "to": action.to or None,
-        "disturbs": action.kind.disturbs,
+        "disturbs": action.kind.interrupts_service,
     }
 
 

@@ -48,8 +48,8 @@ def document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     if incidents[1:]:
         yield []
         yield from _series_lines(all_series if verbose else all_series[-MAX_ROWS:], history)
-    chosen = report.chosen or len(incidents)
-    for number in range(1, chosen + 1) if verbose and not report.chosen else [chosen]:
+    chosen = report.chosen_number or len(incidents)
+    for number in range(1, chosen + 1) if verbose and not report.chosen_number else [chosen]:
         yield []
         if incidents[1:]:
             yield [("plain", f"incident {number} of {len(incidents)}:")]

@@ -274,7 +274,7 @@ class HistoryReport(NamedTuple):
     logs: Sequence[NodeLog] = ()
     gaps: Sequence[str] = ()
     """Sentences about the logs that could not be read."""
-    chosen: int = 0
+    chosen_number: int = 0
     """The incident to show in full, counted from 1; 0 for the latest."""
 
     @property

@@ -72,7 +72,9 @@ def document(
 ) -> str:
     """Returns the whole page. `selected` says whether only some rules ran."""
     sections = findings.sections(report, live=any(cluster.observers for cluster in clusters))
-    clusters = [cluster._replace(troubled=bool(sections.get(findings.NOW))) for cluster in clusters]
+    clusters = [
+        cluster._replace(has_problem=bool(sections.get(findings.NOW))) for cluster in clusters
+    ]
     gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
     (tone, headline), *others = statements(

@@ -33,7 +33,7 @@ class DrawnCluster(NamedTuple):
     """The nodes whose state is known. The picture shows what the first one sees."""
     verdict: Verdict | None = None
     """The scheduler's prediction for the loss of each node, if there is one."""
-    troubled: bool = False
+    has_problem: bool = False
     """Whether there is a current problem. Pacemaker may be unaware of it, as with a lost quorum device."""
 
     @property
@@ -54,9 +54,10 @@ class DrawnCluster(NamedTuple):
         all nodes are online and nothing has failed. A cluster that is only known from files is not
         degraded."""
         state = self.state
-        if state is None or self.troubled:
+        if state is None or self.has_problem:
             return bool(self.observers)
         all_nodes_ready = all(node.steady and not node.standby for node in state.nodes)
+        # `unfit` has the failed first probes, which keep a resource off a node.
         return not (all_nodes_ready and state.quorate) or bool(
             state.failures or state.fail_counts or state.unfit
         )
@@ -235,6 +236,7 @@ def _cells_after_loss(
 def _current_cells(state: ClusterState) -> dict[str, Cells]:
     # A resource in a bundle runs on a guest node, which is named like the bundle's connection resource.
     # `hosts` gives the cluster node of that connection, in whose column the resource is drawn.
+    # `around` is the kind of container that the resource is in: group, clone or bundle.
     hosts = {
         resource.id: resource.nodes[0]
         for resource in state.resources

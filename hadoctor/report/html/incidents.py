@@ -192,7 +192,7 @@ LEGEND = {
 
 def document(report: HistoryReport) -> str:
     history, incidents = report.history, report.history.incidents
-    chosen = report.chosen or len(incidents)
+    chosen = report.chosen_number or len(incidents)
     overview_text = (
         f"{words.incident_count(history).capitalize()} in {words.describe_logs(history)}"
     )

@@ -67,7 +67,10 @@ def predict(
         for edit in find_changes(old, new_file):
             previous = edit_by_key.setdefault((edit.key, edit.node), edit)
             # The nodes may have different settings now. Keep the edit that is hardest to apply.
-            if (edit.needs, edit.fails_reload) > (previous.needs, previous.fails_reload):
+            if (edit.required_action, edit.fails_reload) > (
+                previous.required_action,
+                previous.fails_reload,
+            ):
                 edit_by_key[edit.key, edit.node] = edit
     key_edit = edit_by_key.get(("totem.key", ""))
     # The input shows the old key as asterisks, which differ from any new key.
@@ -82,7 +85,7 @@ def predict(
     )
     plan = plan._replace(
         edits=tuple(ordered),
-        needs=combined_needs(ordered),
+        required_action=combined_needs(ordered),
         steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
     return plan._replace(
@@ -146,7 +149,7 @@ class CorosyncPlan(NamedTuple):
     running: bool = False
     """Whether the settings of a running daemon were compared, and not only a file."""
     edits: tuple[CorosyncChange, ...] = ()
-    needs: Needs = Needs.NOTHING
+    required_action: Needs = Needs.NOTHING
     """What the change as a whole needs to take effect."""
     steps: tuple[CorosyncStep, ...] = ()
     notes: tuple[CorosyncNote, ...] = ()
@@ -315,12 +318,12 @@ def combined_needs(changes: Sequence[CorosyncChange]) -> Needs:
     If one edit makes corosync reject the reload, the nodes get new keys, nodes and links only when they
     restart, and so at different times. Such a change needs a full stop."""
     if any(edit.fails_reload for edit in changes) and any(
-        edit.needs is Needs.RELOAD
+        edit.required_action is Needs.RELOAD
         and (edit.key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS) or edit.key.startswith(NODE_PATH))
         for edit in changes
     ):
         return Needs.FULL_STOP
-    return max((edit.needs for edit in changes), default=Needs.NOTHING)
+    return max((edit.required_action for edit in changes), default=Needs.NOTHING)
 
 
 def plan_steps(
@@ -333,7 +336,7 @@ def plan_steps(
     # does.
     staying = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
-    effective = [edit for edit in changes if edit.needs]
+    effective = [edit for edit in changes if edit.required_action]
     if new.crypto.on and (
         not old.crypto.on or any(edit.key in AUTHKEY_OPTIONS for edit in effective)
     ):
@@ -357,7 +360,7 @@ def plan_steps(
             _node_names(leaving),
             _step_quorum(old, old, remaining, device_votes),
         )
-    restarts_device = any(edit.needs is Needs.DEVICE_RESTART for edit in changes)
+    restarts_device = any(edit.required_action is Needs.DEVICE_RESTART for edit in changes)
     if restarts_device and old.votes.device:
         # corosync-qnetd accepts only nodes that agree on the algorithm and the tie breaker. So
         # corosync-qdevice stops on all nodes before it starts anywhere with the new settings.
@@ -369,7 +372,7 @@ def plan_steps(
         )
     yield copy
     reloads = not any(edit.fails_reload for edit in changes)
-    if reloads and any(edit.needs <= Needs.DEVICE_RESTART for edit in effective):
+    if reloads and any(edit.required_action <= Needs.DEVICE_RESTART for edit in effective):
         yield CorosyncStep(
             CorosyncAction.RELOAD,
             _node_names(staying),
@@ -453,12 +456,14 @@ def plan_notes(
         yield from [CorosyncNote("link", text)] * (new.transport == "knet")
     if any(edit.key == "totem.cluster_name" for edit in plan.edits):
         text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
-        yield from [CorosyncNote("cluster-name", text)] * (plan.needs is not Needs.FULL_STOP)
+        yield from [CorosyncNote("cluster-name", text)] * (
+            plan.required_action is not Needs.FULL_STOP
+        )
     if plan.loses_quorum and sum(edit.key == NODE_PATH for edit in plan.edits) > 1:
         yield CorosyncNote(
             "one-at-a-time", "Add or remove one node at a time, with a reload for each."
         )
-    if new.votes.wait_for_all and plan.needs >= Needs.ROLLING_RESTART:
+    if new.votes.wait_for_all and plan.required_action >= Needs.ROLLING_RESTART:
         text = "With wait_for_all, a node that starts has no quorum until it has seen all others."
         yield CorosyncNote("wait-for-all", text)
 
@@ -479,6 +484,6 @@ def _config_version_notes(
             " file exits while another one runs with the old number."
         )
         yield CorosyncNote("config-version", text)
-    elif plan.needs:
+    elif plan.required_action:
         text = f"Raise config_version above {before}, so that a node with the old file cannot join."
         yield CorosyncNote("config-version", text)

@@ -65,7 +65,7 @@ def _complete_answer(
     explained = (
         ExplainedClaim(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals
     )
-    topics = tuple(topic for topic in explained if not topic.explanation.met)
+    topics = tuple(topic for topic in explained if not topic.explanation.is_reached)
     simulator = search.simulator
     program = f"{CRM_SIMULATE} {simulator.version}".strip()
     return head._replace(

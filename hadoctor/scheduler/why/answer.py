@@ -141,7 +141,7 @@ class GoalExplanation(NamedTuple):
     """Why a goal is not reached, and how to reach it."""
 
     goal: Goal
-    met: bool
+    is_reached: bool
     """Whether the cluster reaches the goal by itself."""
     reasons: tuple[FactorChain, ...] = ()
     """Each reason is enough to defeat the goal. Empty if none was found."""

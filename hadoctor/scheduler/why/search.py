@@ -68,7 +68,7 @@ class Search:
         confirmed: list[Remedy] = []
         try:
             if goal_search.is_met():
-                return GoalExplanation(goal, met=True)
+                return GoalExplanation(goal, is_reached=True)
             goal_search.find_reasons()
             if remedies and goal_search.reasons and not goal_search.is_lasting():
                 # The goal was reached only briefly. `is_lasting` has switched to settled simulations, so
@@ -466,24 +466,25 @@ MAX_FACTORS = 6
 
 
 def find_reasons(
-    scheduler: Scheduler, situation: Situation, questions: Sequence[Question], gone: str = ""
+    scheduler: Scheduler, situation: Situation, questions: Sequence[Question], lost_node: str = ""
 ) -> Reasons:
     """Answers the questions in order, until a limit is reached.
 
-    `gone` is a node that the reader already knows to be lost or in standby."""
+    `lost_node` is a node that the reader already knows to be lost or in standby."""
     answers: dict[Question, SchedulerAnswer] = {}
     runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
     try:
         search = Search(scheduler, situation, runs=runs)
     except SchedulerError as error:
-        return Reasons(unasked=str(error))
+        return Reasons(why_not_asked=str(error))
     for question in questions:
         goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
         explanation = search.explain(goal, remedies=False)
         lines = tuple(
-            _format_reason(reason.summary, reason.facts, gone) for reason in explanation.reasons
+            _format_reason(reason.summary, reason.facts, lost_node)
+            for reason in explanation.reasons
         )
-        answers[question] = SchedulerAnswer(lines, explanation.met, explanation.limit)
+        answers[question] = SchedulerAnswer(lines, explanation.is_reached, explanation.limit)
         if explanation.limit:
             return Reasons(answers, explanation.limit)
     return Reasons(answers)

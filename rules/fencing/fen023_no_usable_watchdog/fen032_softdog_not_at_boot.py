@@ -70,6 +70,7 @@ def softdog_not_at_boot(
     if not softdog.at_boot:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"
         at = evidence("/proc/modules", "softdog")
+    # `denied` is the file in modprobe.d that prevents loading the module.
     elif softdog.denied:
         message = f"{softdog.at_boot} loads softdog at boot, but {softdog.denied} prevents it"
         at = evidence(softdog.denied, "blacklist softdog")

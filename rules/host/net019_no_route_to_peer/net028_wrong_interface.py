@@ -59,7 +59,7 @@ def wrong_interface(
         if route.why or not route.expected or route.interface == route.expected:
             continue
         strict = not isinstance(sysctls, Unknown) and sysctls.strict(route.expected)
-        peer = cmap.owner(route.listed)
+        peer = cmap.owner(route.peer_in_nodelist)
         lost = peer is not None and peer.nodeid not in cmap.joined
         yield Finding(
             f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"

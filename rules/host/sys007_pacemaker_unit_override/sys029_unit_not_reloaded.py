@@ -44,6 +44,7 @@ from . import cluster_units
 @rule("SYS029", severity=Severity.WARNING)
 def unit_not_reloaded(services: Services) -> Findings:
     for unit in cluster_units(services):
+        # `stale` means that the unit's files have changed since systemd read them.
         if unit.stale:
             yield Finding(
                 f"systemd has not loaded the changed files of {unit.name}.service",

@@ -64,6 +64,7 @@ match counts."""
     advice="delete or move files there, but none of the cluster's in /var/lib and no /dev/shm/qb-*",
 )
 def file_system_full(storage: Storage) -> Findings:
+    # `rooms` has the capacity of each file system.
     for space in storage.rooms:
         # Less than 5% free is reported; for a tmpfs only if that is also less than 100 MiB.
         minimum = min(space.total // 20, 100 * MIB)

@@ -160,6 +160,8 @@ def gather_evidence(
         for refusal in refusals
         if refusal.kind == CLOSED and refusal.sender == refusal.target
     )
+    # `left` is the number of packets that left this node; None if that is unknown.
+    # `astray` has the packets that the peer sends to a port or address that this node does not use.
     return PeerEvidence(
         answers=_text_if(
             absent.connected or any(path.answered for path in paths), "its corosync answers"
@@ -189,7 +191,10 @@ def gather_evidence(
         host_answered_recently=_first(reachable),
         arp_unanswered=_text_if(
             absent.routes
-            and all(route.unanswered or route.peer in no_arp_reply for route in absent.routes),
+            and all(
+                route.is_next_hop_unresolved or route.peer in no_arp_reply
+                for route in absent.routes
+            ),
             "nobody answers for its address",
         ),
         not_dropped_here=_text_if(
@@ -205,12 +210,15 @@ def gather_evidence(
         single_mac=_text_if(
             results and all(len(ping.macs or ()) == 1 for ping in results), "only one host answers"
         ),
-        several_macs=_text_if(any(ping.contested for ping in results), "several hosts answer"),
+        several_macs=_text_if(
+            any(ping.has_several_macs for ping in results), "several hosts answer"
+        ),
         multicast_group=group,
         multicast_arrives=_text_if(
             any(path.multicast for path in paths), "its multicast arrives here"
         ),
         router=_first(path.route.gateway for path in paths if path.route.gateway),
+        # `strangers` are the packets from hosts outside the nodelist.
         unlisted_sender=_first(flow.source for flow in all_paths.strangers),
         answers_late=_text_if(
             not absent.connected and any(path.answered for path in paths),
@@ -245,10 +253,13 @@ def find_same_mac_node(absent: Absent, paths: PacketPaths, interfaces: Interface
 
 
 def _is_not_dropped(path: Trail) -> bool:
+    # `rewritten` is the source address that the packets leave with, if it is not corosync's.
+    # `passed` is the number of packets that got through the firewall.
     return bool(path.left) and not path.rewritten and path.passed is not None and not path.dropped
 
 
 def _is_clean(ping: Ping) -> bool:
+    # `limited` means that a rate limit for ICMP may explain the lost pings.
     return 0 < ping.sent == ping.received and not (ping.limited or _is_degraded(ping))
 
 

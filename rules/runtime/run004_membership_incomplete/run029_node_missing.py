@@ -108,7 +108,10 @@ def node_missing(
                     for origin, text in peer.details
                 ),
                 *reason.notes,
-                *(Note(evidence(membership.origin, peer.line), peer.said) for peer in detailed),
+                *(
+                    Note(evidence(membership.origin, peer.line), peer.description)
+                    for peer in detailed
+                ),
             ),
             why=reason.why,
             guess=reason.guess,
@@ -117,11 +120,11 @@ def node_missing(
             data=reason.alive,
             about=(*(node(peer.name) for peer in absent), *links(*running.links)),
         )
-    elif membership.lacking:
+    elif membership.unattributed_votes:
         votes = membership.configured
         yield Finding(
-            f"a node is missing, or too many votes are expected: {membership.lacking} of {votes}"
-            f" votes {'is' if membership.lacking == 1 else 'are'} not accounted for",
+            f"a node is missing, or too many votes are expected: {membership.unattributed_votes} of {votes}"
+            f" votes {'is' if membership.unattributed_votes == 1 else 'are'} not accounted for",
             at=evidence(membership.origin, f"Expected votes: {votes}"),
             why="a node is off or cut off, or corosync is down there; a node that was removed, or a"
             " quorum device that does not run, may also still count",

@@ -64,6 +64,7 @@ def mixed_releases(cluster: ClusterState) -> Findings:
         member.pending or (member.online and member.feature_set.startswith("<"))
         for member in members
     )
+    # `mixed` means that the DC reports different releases of Pacemaker on the nodes.
     if not cluster.starting and (len(feature_sets) > 1 or (cluster.mixed and not some_unknown)):
         detail = f" (feature sets {', '.join(feature_sets)})" if len(feature_sets) > 1 else ""
         yield Finding(

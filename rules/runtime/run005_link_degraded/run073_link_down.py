@@ -64,7 +64,9 @@ from . import STATS, address_suffix
 def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
     running, knet, rings = health
     # RUN029 reports nodes that are not members. All links to them are down.
-    members = [link for link in knet.links if link.nodeid in (running.joined or knet.reached)]
+    members = [
+        link for link in knet.links if link.nodeid in (running.joined or knet.connected_nodeids)
+    ]
     up = [member.nodeid for member in members if member.connected and member.enabled]
     for link in sorted({member.link for member in members}):
         down = [

@@ -62,8 +62,8 @@ def ring_unreliable(health: LinkHealth, log: Log | Unknown) -> Findings:
 
 def _check_ring(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
     name = f"ring {ring.link}{address_suffix(health.rings, ring.link)}"
-    marked = log.latest(RECENT_SECONDS, "link-faulty", link=str(ring.link))
-    missed = log.latest(RECENT_SECONDS, "ring-misses-token", address=ring.address)
+    marked = log.recent_events(RECENT_SECONDS, "link-faulty", link=str(ring.link))
+    missed = log.recent_events(RECENT_SECONDS, "ring-misses-token", address=ring.address)
     if len(marked) >= MIN_FLAPS:
         last = marked[-1]
         yield Finding(

@@ -41,6 +41,7 @@ class StoppedResource(NamedTuple):
 
 def is_explainable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     """Returns whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.unshown:
         return True
     in_status = {instances.id for instances in by_resource(cluster) if instances.first.role}

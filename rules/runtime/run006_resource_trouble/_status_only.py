@@ -42,6 +42,7 @@ class IdleResource(NamedTuple):
 def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[IdleResource]:
     """Yields the resources that are stopped or not promoted, although they have not failed and nobody has
     stopped them."""
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.maintenance or cluster.stopped or cluster.pending or cluster.at_work:
         return
     if cluster.starting or (
@@ -49,6 +50,7 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
     ):
         return
     statuses = by_resource(cluster)
+    # `around` is the kind of container that the resource is in: group, clone or bundle.
     active_bundles = {
         resource.first.parents
         for resource in statuses
@@ -97,6 +99,7 @@ def obstacle_to_devices(cluster: ClusterState) -> str:
     # With no-quorum-policy=ignore, resources run without quorum. So missing quorum is only an obstacle if
     # nothing runs.
     running = any(cluster.sure.intersection(resource.nodes) for resource in cluster.resources)
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.dc and "dc" not in cluster.unshown:
         return "there is no designated controller"
     if not cluster.quorate and not running:

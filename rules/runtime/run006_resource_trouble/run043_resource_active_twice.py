@@ -50,7 +50,7 @@ from .._trouble import TroubleKind, find_troubles
     advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
-    for trouble in find_troubles(cluster, TroubleKind.TWICE):
+    for trouble in find_troubles(cluster, TroubleKind.ACTIVE_ON_SEVERAL_NODES):
         why = "it may run only once: data that both copies write can be damaged"
         kind, _, script = trouble.instances.first.agent.partition(":")
         if kind == "lsb":

@@ -75,7 +75,9 @@ def resource_failed(
     notes = (
         {} if isinstance(pacemaker, Unknown) else _notes_by_resource(cluster, pacemaker, reasons)
     )
-    troubles = find_troubles(cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.UNLISTED)
+    troubles = find_troubles(
+        cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.FAILED_STATE_UNKNOWN
+    )
     for reported in sorted(troubles, key=_storage_first):
         trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
         name, counts = trouble.instances.id, trouble.instances.banned
@@ -83,7 +85,7 @@ def resource_failed(
         severity = None
         if trouble.state is TroubleKind.FAILED:
             message = f"resource '{name}' has failed"
-        elif trouble.state is TroubleKind.UNLISTED:
+        elif trouble.state is TroubleKind.FAILED_STATE_UNKNOWN:
             # An action without an interval, such as a start or stop, is not a recurring monitor.
             is_lasting = banned or any(not failure.interval for failure in trouble.failures)
             message, severity = (

@@ -57,6 +57,7 @@ HARD_CODES = (2, 3, 4, 5)
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
         resource = trouble.instances
+        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
         severity = Severity.WARNING if cluster.unshown else None
         barred = dict.fromkeys(
             failure.node

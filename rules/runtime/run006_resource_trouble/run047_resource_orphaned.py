@@ -50,6 +50,7 @@ from .._trouble import TroubleKind, find_troubles
     advice="configure the resource again, or stop it by hand",
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.at_work:
         return
     orphans = (

@@ -76,6 +76,7 @@ from .._trouble import crm_mon_evidence, with_agent_error
     advice="fix the cause on that node, then: crm_resource --cleanup",
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
+    # `unfit` has the failed first probes, which keep a resource off a node.
     by_id = {instances.id: instances for instances in by_resource(cluster)} if cluster.unfit else {}
     for failure in cluster.unfit:
         name = without_instance_number(failure.resource)

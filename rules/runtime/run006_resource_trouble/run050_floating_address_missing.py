@@ -85,6 +85,7 @@ def floating_address_missing(
     cluster: ClusterState, interfaces: Interfaces, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
     own_name = cluster.name_of(running.local_nodeid)
+    # `at_work` means that Pacemaker is still starting or stopping resources.
     if own_name is None or own_name not in cluster.sure or cluster.at_work:
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}

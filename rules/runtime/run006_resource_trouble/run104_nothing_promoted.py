@@ -61,6 +61,7 @@ from ._standing_still import rate_stopped, why_command_fix
     finds=Condition.NOT_PROMOTABLE,
     layer="resources",
     when=When.NOW,
+    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     noted=True,
     shows=Condition.RESOURCE_FAULTY,
     causes=Condition.RESOURCE_STOPPED,

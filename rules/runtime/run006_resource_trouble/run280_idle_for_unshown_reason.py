@@ -75,6 +75,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
     ]
     pings = (attribute for attribute in cluster.attributes if attribute.name.startswith("ping"))
     zero_pings = [attribute for attribute in pings if attribute.value == "0"][:8]
+    # `unfit` has the failed first probes, which keep a resource off a node.
     failed_probes = {
         without_instance_number(probe.resource): probe for probe in reversed(cluster.unfit)
     }
@@ -93,6 +94,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
                 why=explain_exit_code(failure),
                 fix=fix,
                 about=resource.about,
+                # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
                 data=FailedOn((failure.node,), (failure,)) if cluster.unshown else None,
             )
             continue

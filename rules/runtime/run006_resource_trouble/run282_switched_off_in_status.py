@@ -48,6 +48,7 @@ from .._trouble import crm_mon_evidence
     shows=Condition.MAINTENANCE,
 )
 def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.unshown or (isinstance(pacemaker, Pacemaker) and pacemaker.whole):
         return
     if cluster.maintenance or cluster.stopped:

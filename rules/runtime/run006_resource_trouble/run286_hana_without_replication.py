@@ -48,6 +48,7 @@ from .._trouble import crm_mon_evidence
     causes=Condition.RESOURCE_DOWN,
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     for state in cluster.attributes if cluster.unshown else ():
         if state.value == "SFAIL":
             yield Finding(

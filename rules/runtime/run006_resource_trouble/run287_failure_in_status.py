@@ -59,6 +59,7 @@ from ._status_only import obstacle_to_devices
     advice="read Pacemaker's log from that time: journalctl -u pacemaker",
 )
 def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) -> Findings:
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.unshown:
         return
     yield from _failed_actions(cluster)
@@ -77,6 +78,7 @@ def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) ->
         yield _listed(f"fencing of '{target}' failed earlier ({details})")._replace(
             data=ListedInStatus(target=target)
         )
+    # `quoted` has the entries of a pasted status that mention a failure, but were not parsed.
     for entry in cluster.quoted:
         yield _listed(f"the status also says: {entry}")
 
@@ -88,6 +90,7 @@ def _listed(message: str) -> Finding:
 def _failed_actions(cluster: ClusterState) -> Iterator[Finding]:
     # crm_mon only mentions such a probe next to a stopped instance.
     stopped = {without_instance_number(entry.id) for entry in cluster.resources if not entry.active}
+    # `unfit` has the failed first probes, which keep a resource off a node.
     probes = (
         probe for probe in cluster.unfit if without_instance_number(probe.resource) in stopped
     )

@@ -28,7 +28,7 @@ def with_agent_message(finding: Finding, log: Log | Unknown, agents: Iterable[st
     names = {agent.rpartition(":")[2] for agent in agents}
     if isinstance(log, Unknown):
         return finding
-    entries: list[Event | Symptom] = [*log.symptoms, *log.between(log.since)]
+    entries: list[Event | Symptom] = [*log.symptoms, *log.events_between(log.since)]
     messages = [
         entry
         for entry in entries

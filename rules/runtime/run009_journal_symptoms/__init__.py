@@ -25,12 +25,12 @@ RECENT_SECONDS = 600.0
 
 
 def log_findings(
-    log: Log, *kinds: str, layer: str = "", earlier: bool = False
+    log: Log, *kinds: str, layer: str = "", includes_earlier_lines: bool = False
 ) -> Iterator[Finding]:
     """Yields a finding for each of these kinds of log line (`facts/logs/messages/`) that occurs more
     often than in a healthy cluster.
 
-    With `earlier`, lines from before the current period count if that period has none."""
+    With `includes_earlier_lines`, lines from before the current period count if that period has none."""
     if log.pasted:
         for complaint, meaning in known_complaints(log):
             if meaning.name in kinds:
@@ -39,8 +39,8 @@ def log_findings(
         return
     current = {symptom.kind for symptom in log.symptoms}
     past = (
-        [symptom for symptom in log.counted(0, log.since) if symptom.kind not in current]
-        if earlier
+        [symptom for symptom in log.symptoms_between(0, log.since) if symptom.kind not in current]
+        if includes_earlier_lines
         else []
     )
     for symptom in (*log.symptoms, *past):

@@ -48,4 +48,4 @@ from . import log_findings
     advice="find out what used the memory: journalctl -k | grep -i -A 40 oom-killer",
 )
 def daemon_killed_logged(log: Log) -> Findings:
-    yield from log_findings(log, "out-of-memory", layer="host", earlier=True)
+    yield from log_findings(log, "out-of-memory", layer="host", includes_earlier_lines=True)

@@ -49,6 +49,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 )
 def cpu_quota_reached(cpu: CpuTime) -> Findings:
     for quota in cpu.quotas:
+        # `held` counts the periods in which the group was throttled, and `new` the recent ones.
         if quota.held:
             recently = f", {quota.new} times in the last {cpu.seconds:.1f} s" if quota.new else ""
             unit = quota.group.rpartition("/")[2]

@@ -66,6 +66,7 @@ def standby_until_restart(
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
     # The status does not show whether the state is permanent or ends with a restart. Only the configuration
     # does.
+    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:

@@ -86,7 +86,7 @@ def test_routes_to_names() -> None:
     )
     assert isinstance(found, Routes)
     (route,) = found.routes
-    assert (route.peer, route.listed, route.interface) == ("10.0.0.2", "beta", "eth1")
+    assert (route.peer, route.peer_in_nodelist, route.interface) == ("10.0.0.2", "beta", "eth1")
 
 
 def test_routes_answers_that_make_no_sense() -> None:

@@ -46,7 +46,7 @@ def test_symptoms_are_of_the_last_hour_and_events_of_three_days():
     (one,) = found.symptoms
     assert (one.times, one.first, one.last, one.origin) == (2, NOW - 1800, NOW - 60, PACEMAKER_LOG)
     assert [one.time for one in found.events] == [NOW - 7200, NOW - 1800, NOW - 60]
-    assert [one.times for one in found.counted(0, NOW - 100)] == [2]
+    assert [one.times for one in found.symptoms_between(0, NOW - 100)] == [2]
     assert load(type(found), json.loads(json.dumps(dump(found)))) == found
 
 

@@ -67,7 +67,7 @@ class TestMissingMembers:
         assert messages(assembly) == [
             "loss: x: the crm shell drops 'x' from group 'g': it does not exist"
         ]
-        assert not assembly.refusals[0].refused
+        assert not assembly.refusals[0].rejects_configuration
         assert section(assembly, "resources").count("<primitive") == 2
 
     def test_what_is_made_later_is_missing_too(self) -> None:

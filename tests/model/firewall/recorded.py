@@ -44,14 +44,17 @@ def incoming(peer: str = "10.0.0.2", to: int = 5405, *, node: str = "10.0.0.1") 
         single_port(to),
         single_port(to),
         "eth1",
-        returns=True,
+        has_symmetric_route=True,
         replies=True,
     )
 
 
 KNET = incoming()
 KNET_OUT = KNET._replace(
-    direction=Direction.OUT, source=KNET.destination, destination=KNET.source, returns=None
+    direction=Direction.OUT,
+    source=KNET.destination,
+    destination=KNET.source,
+    has_symmetric_route=None,
 )
 KNET6 = incoming("fd00::2", node="fd00::1")
 JOIN = KNET._replace(source_port=EPHEMERAL, replies=False)

@@ -105,9 +105,9 @@ def test_what_is_hidden_leaves_a_doubt() -> None:
     hidden = iptables.read("# Table `filter' is incompatible, use 'nft' tool.\n", 4)
     assert isinstance(verdict(hidden, KNET), Undecided)
     seen = combine_rulesets(hidden, nft.read(text("nft-only-ssh.json")))
-    assert not seen.doubts
+    assert not seen.why_incomplete
     half = rules("-A INPUT -j ACCEPT", "COMMIT", "*nat", ":PREROUTING ACCEPT [0:0]")
-    assert not half.doubts
+    assert not half.why_incomplete
     cut = iptables.read("*filter\n:INPUT ACCEPT [0:0]\n", 4)
     assert isinstance(verdict(cut, KNET), Undecided)
 

@@ -86,7 +86,7 @@ def test_knet() -> None:
     config = corosync()
     found = packets(config, host(config))
     assert all(packet.replies for packet in found)
-    back = {str(p.other): p.returns for p in found if p.direction is Direction.IN}
+    back = {str(p.other): p.has_symmetric_route for p in found if p.direction is Direction.IN}
     assert back == {"10.0.0.2": True, "10.0.0.3": None}
 
 

@@ -46,7 +46,7 @@ def test_a_row_for_each_release() -> None:
     for one, two in combinations(OPTIONS, 2):
         if (one.place, one.name) == (two.place, two.name):
             for target in PACEMAKER_TARGETS.values():
-                assert not (one.known_to(target) and two.known_to(target)), one.path
+                assert not (one.applies_to(target) and two.applies_to(target)), one.path
     for row in OPTIONS:
         if row.type is OptionType.WORD:
             assert row.words, row.path
@@ -87,7 +87,7 @@ def test_places() -> None:
 @pytest.mark.parametrize("target", PACEMAKER_TARGETS.values(), ids=PACEMAKER_TARGETS)
 def test_defaults_can_be_read(target: Target) -> None:
     for row in OPTIONS:
-        if row.known_to(target) and row.default and " " not in row.default:
+        if row.applies_to(target) and row.default and " " not in row.default:
             assert row.reads(row.default, target) or row.default == "port", row.path
 
 

@@ -42,12 +42,12 @@ class EmbeddedPart(NamedTuple):
     """Its notation: a key of `NOTATIONS`."""
     remarks: tuple[Remark, ...] = ()
     """The `hadoctor:` comments in the text around it."""
-    keeps: Callable[[str, Finding], bool] | None = None
-    """Returns whether a finding is valid for this part, given its rule code. See `Subject.keeps`."""
+    is_valid_finding: Callable[[str, Finding], bool] | None = None
+    """Returns whether a finding is valid for this part, given its rule code, as in `Subject`."""
     example: str = ""
     """Identifies the example in a document that this part belongs to. See `Subject.example`."""
-    damage: tuple[Finding, ...] = ()
-    """Why a shell does not run its commands as they were read. See `PacemakerFile.damage`."""
+    shell_syntax_findings: tuple[Finding, ...] = ()
+    """Why a shell does not run its commands as they were read. See `PacemakerFile.shell_syntax_findings`."""
 
 
 class Container(NamedTuple):

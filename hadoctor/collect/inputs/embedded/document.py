@@ -126,11 +126,15 @@ def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPa
         )
 
     extracted = [
-        part._replace(keeps=keeps, example=source.name) for part in parts_of_steps(code, steps)
+        part._replace(is_valid_finding=keeps, example=source.name)
+        for part in parts_of_steps(code, steps)
     ]
     for number, example in enumerate(examples):
         extracted.append(
-            example._replace(keeps=example.keeps or keeps, example=f"{source.name} {number}")
+            example._replace(
+                is_valid_finding=example.is_valid_finding or keeps,
+                example=f"{source.name} {number}",
+            )
         )
     # The remarks are for the whole file, so only the first part carries them.
     remarks = tuple(_remarks(source, places))
@@ -226,7 +230,11 @@ def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart 
         if sections == {"totem", "nodelist", "quorum"} and not cut:
             return EmbeddedPart(source, CONF)
         balanced = bare.count("{") == bare.count("}")
-        return EmbeddedPart(source, CONF, keeps=holds_in_excerpt) if sections and balanced else None
+        return (
+            EmbeddedPart(source, CONF, is_valid_finding=holds_in_excerpt)
+            if sections and balanced
+            else None
+        )
     if re.search(rf"(?m)^[ \t]*(?:{_CLUSTER_PROGRAM}|crm\()|<<", bare):
         return None
     if _STATEMENT.match(bare):

@@ -14,11 +14,11 @@ from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 from hadoctor.syntax.shell import (
     Compound,
-    Forgiven,
     Parser,
     RawLine,
     ShellStep,
     SimpleCommand,
+    ToleratedError,
     Word,
     WordPart,
     WordPartKind,
@@ -51,7 +51,7 @@ class Call(NamedTuple):
     """One call of a program."""
 
     program: Program
-    lead: Piece
+    text_with_prompt: Piece
     """The text of the command, from its prompt to its end."""
     comment: Piece | None
     input: ShellInput | None
@@ -60,7 +60,7 @@ class Call(NamedTuple):
     """The files that it writes, and whether it appends to them."""
     branches: tuple[Branch, ...]
     """The branches of `if` and `case` that it is in, outermost first."""
-    certain: bool
+    always_runs: bool
     """Whether it always runs, and is expected to succeed."""
 
 
@@ -81,7 +81,7 @@ class ShellFlow:
     def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
         self.source, self.verbatim = source, verbatim
         self.recorded: list[Call | OtherLine] = []
-        self.forgiven: list[Forgiven] = []
+        self.tolerated_errors: list[ToleratedError] = []
         """The places in `source` that a shell would read in another way."""
         self.variables: dict[str, VariableValue | None] = {}
         """The current value of each variable; None if it is unknown."""
@@ -242,7 +242,7 @@ class ShellFlow:
         if self._assignments(node.words):
             return None
         callee = program(self._arguments(node.words))
-        line = text.piece(node.lead, node.end)
+        line = text.piece(node.start_with_prompt, node.end)
         if node.document:
             stdin = ShellInput(self._whole(node.document.bits), node.document.literal, line)
         outputs = [
@@ -320,9 +320,9 @@ class ShellFlow:
         self.budget -= len(inner.data)
         parser = Parser(inner.text, (0, len(inner.data)), self.verbatim)
         steps = parser.steps()
-        self.forgiven += (
-            Forgiven(damage, *inner.in_base(start, end)[1:])
-            for damage, start, end in parser.forgiven
+        self.tolerated_errors += (
+            ToleratedError(damage, *inner.in_base(start, end)[1:])
+            for damage, start, end in parser.tolerated_errors
         )
         outer = self.scope, self.variables, self.undo_log
         self.variables, self.undo_log = {}, []

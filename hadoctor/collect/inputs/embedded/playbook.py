@@ -81,7 +81,7 @@ def parts(source: Source) -> list[EmbeddedPart]:
         steps.append((pieces, task.conditional or bool(_REMOVES.search(text))))
     # `at[1:]` is the start and the end of a span.
     keeps = contradiction_filter(source, [task.at[1:] for task in tasks if task.conditional])
-    extracted = [part._replace(keeps=keeps) for part in parts_of_steps(source, steps)]
+    extracted = [part._replace(is_valid_finding=keeps) for part in parts_of_steps(source, steps)]
     extracted += ha_cluster_parts(source, roots)
     return [
         part._replace(remarks=tuple(_remarks(source, roots))) for part in extracted[:1]

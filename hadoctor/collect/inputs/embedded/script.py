@@ -29,7 +29,7 @@ from hadoctor.syntax.derived import (
     copied_piece,
     origin,
 )
-from hadoctor.syntax.shell import PROMPT, Damage, Parser
+from hadoctor.syntax.shell import PROMPT, Parser, ToleratedErrorKind
 
 _MAIN = (0, 0)
 """The key of the main part. An alternative has the `Branch` that it is in as its key."""
@@ -121,7 +121,7 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
         root = _has_root_prompts(text.text[start:end], comments=comments, alone=whole_file)
         parser = Parser(text.text, (start, end), verbatim, session=session, root=root)
         flow.follow(parser.steps())
-        flow.forgiven += parser.forgiven
+        flow.tolerated_errors += parser.tolerated_errors
     return flow
 
 
@@ -239,7 +239,7 @@ class _Commands:
         """Returns the part to which a command that changes the configuration belongs; None to leave it out.
         `words` are its arguments."""
         if _DELETES.match(words):
-            if not call.certain:
+            if not call.always_runs:
                 self.reset = True
                 return None
             self.seen.clear()
@@ -248,14 +248,16 @@ class _Commands:
         for choice, number in call.branches:
             part = part if self.chosen.setdefault(choice, number) == number else (choice, number)
         if defines := _DEFINES.match(words):
-            if (call.lead.start, words) in self.seen:
+            if (call.text_with_prompt.start, words) in self.seen:
                 return None  # The same command again, as in a loop over the nodes.
-            self.seen.add((call.lead.start, words))
+            self.seen.add((call.text_with_prompt.start, words))
             earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
-            if earlier is not call and (self.reset or not (call.certain and earlier.certain)):
+            if earlier is not call and (
+                self.reset or not (call.always_runs and earlier.always_runs)
+            ):
                 # A second definition is an alternative if the first may not be in effect. Outside any
                 # branch, it gets a key of its own: no `if` has the number -1.
-                return call.branches[-1] if call.branches else (-1, call.lead.start)
+                return call.branches[-1] if call.branches else (-1, call.text_with_prompt.start)
         return part
 
 
@@ -287,7 +289,7 @@ class _PartCollector:
                 # show` does.
                 shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
                 if part in commands.changed or shown:
-                    yield EmbeddedPart(text, kind, keeps=keeps)
+                    yield EmbeddedPart(text, kind, is_valid_finding=keeps)
         for pieces in (*self.confs, *filter(None, self.files.values())):
             text = DerivedSource(self.source, pieces)
             if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
@@ -331,9 +333,9 @@ class _PartCollector:
         elif (
             self.notes
             and name not in COMMANDS
-            and re.fullmatch(_POSSIBLE_STATEMENT, call.lead.text)
+            and re.fullmatch(_POSSIBLE_STATEMENT, call.text_with_prompt.text)
         ):
-            self.programs[CRM].line([call.lead])  # It may be a misspelt statement.
+            self.programs[CRM].line([call.text_with_prompt])  # It may be a misspelt statement.
 
     def _pcs(self, call: Call) -> None:
         texts = [argument.text for argument in call.program.arguments]
@@ -356,7 +358,7 @@ class _PartCollector:
 
     def _crm(self, call: Call) -> None:
         self.runs_crm = True
-        pieces = list(self._line(CRM, call, call.lead.start))
+        pieces = list(self._line(CRM, call, call.text_with_prompt.start))
         words = statement_of(
             " ".join((CRM, *(argument.text for argument in call.program.arguments)))
         )
@@ -369,8 +371,10 @@ class _PartCollector:
             re.match(_STATEMENT, words) or re.fullmatch(_ANSWERS, call.input.content.text)
         )
         if call.input and not asks:
-            if call.input.line.start < call.lead.start:
-                pieces = [Piece(CRM, call.input.line.start, call.lead.end)]  # the whole pipeline
+            if call.input.line.start < call.text_with_prompt.start:
+                pieces = [
+                    Piece(CRM, call.input.line.start, call.text_with_prompt.end)
+                ]  # the whole pipeline
             self._statements(call, call.input, pieces)
         elif not changes:
             self.programs[CRM].line(pieces)
@@ -411,7 +415,7 @@ class _PartCollector:
                 self.files[path] = list(content.value) if content else None
             elif (
                 content
-                and call.certain
+                and call.always_runs
                 and (earlier := self.files.setdefault(path, [])) is not None
             ):
                 earlier += content.value
@@ -467,7 +471,7 @@ class Fault(NamedTuple):
 
     cause: str
     at: Span
-    meant: str | None
+    correction: str | None
     """The text that belongs there; None if a person has to decide."""
     calls: Sequence[Call] = ()
     """The cluster commands that it breaks."""
@@ -490,7 +494,7 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
         if isinstance(call, Call) and call.program.name in (PCS, CRM):
             # The arguments are on another line than the command if a function passes them on.
             words = (word.written[0].start for word in call.program.arguments)
-            for number in set(map(line_of, (call.lead.start, *words))):
+            for number in set(map(line_of, (call.text_with_prompt.start, *words))):
                 on_line.setdefault(number, []).append(call)
             if call.input and call.input.content.value:
                 last_line = line_of(call.input.content.value[-1].end - 1)
@@ -499,19 +503,21 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     found += (fault for n in on_line for fault in _early_ends(file, flow, lines[n], on_line[n]))
     if on_line and (unclosed := _unclosed_block(file)):
         found.append(unclosed)
-    for damage, start, end in dict.fromkeys(flow.forgiven):
+    for damage, start, end in dict.fromkeys(flow.tolerated_errors):
         at = origin(flow.source.span(start, end))
-        calls = (after_input if damage is Damage.MARKER else on_line).get(line_of(start))
+        calls = (after_input if damage is ToleratedErrorKind.MARKER else on_line).get(
+            line_of(start)
+        )
         if calls and _breaks(damage, at, calls[-1]):
             found.append(Fault(damage.value, at, _meant(damage, at), calls))
     if fatal := b"\r" in file.data and re.search(_FAILS_WITH_CR, file.text):
-        found.append(Fault(Damage.CR.value, file.span(*fatal.span(1)), ""))
+        found.append(Fault(ToleratedErrorKind.CR.value, file.span(*fatal.span(1)), ""))
     if file.text.startswith(BOM) and (0 in on_line or file.text.startswith(f"{BOM}#!")):
         mark = file.span(0, len(BOM))
         found.append(Fault(Alteration.BOM.value, mark, "", on_line.get(0, ())))
     if is_template(file.name):
         # Jinja writes LF, whatever the line ends of the template are.
-        found = [fault for fault in found if fault.cause != Damage.CR.value]
+        found = [fault for fault in found if fault.cause != ToleratedErrorKind.CR.value]
     return sorted(found, key=lambda fault: fault.at.start)
 
 
@@ -553,26 +559,28 @@ def _unclosed_block(file: Source) -> Fault | None:
     return None
 
 
-def _breaks(damage: Damage, at: Span, call: Call) -> bool:
+def _breaks(damage: ToleratedErrorKind, at: Span, call: Call) -> bool:
     """Returns whether damage has to be reported for a line whose last cluster command is `call`."""
     text, is_pcs = at.source.text, call.program.name == PCS
-    if damage is Damage.CR and text[at.start - 1] != "\\":
+    if damage is ToleratedErrorKind.CR and text[at.start - 1] != "\\":
         # The crm shell strips its last argument, and pcs does not get the end of a later command.
         last_words = text[max(0, at.start - 200) : at.start].rpartition("\n")[2].rpartition(PCS)[2]
         return is_pcs and not re.search(r";|\||&&|\)", last_words)
     # The reader of crm text reports an open quote itself.
-    return is_pcs or damage is not Damage.QUOTE
+    return is_pcs or damage is not ToleratedErrorKind.QUOTE
 
 
-def _meant(damage: Damage, at: Span) -> str | None:
+def _meant(damage: ToleratedErrorKind, at: Span) -> str | None:
     """Returns the text that belongs in the place of damage; None if that is not certain."""
     text = at.source.text
     written = text[at.start : at.end]
-    if damage is Damage.MARKER:
+    if damage is ToleratedErrorKind.MARKER:
         return written.strip()
     # If a command follows, the backslash may be the mistake.
     joins_commands = re.match(rf"\s*{_CLUSTER_COMMAND}", text[at.end : at.end + 200])
-    if damage is Damage.CR or (damage is Damage.BLANK and not joins_commands):
+    if damage is ToleratedErrorKind.CR or (
+        damage is ToleratedErrorKind.BLANK and not joins_commands
+    ):
         return None if written.strip() else ""
     return None
 
@@ -600,18 +608,22 @@ def _with_damage(found: list[EmbeddedPart], all_faults: Sequence[Fault]) -> list
     for alike in by_cause.values() if found else ():
         hit = (call.program.name for fault in alike for call in fault.calls[:1])
         number = next((kinds.index(name) for name in hit if name in kinds), 0)
-        found[number] = found[number]._replace(damage=(*found[number].damage, _finding(alike)))
+        found[number] = found[number]._replace(
+            shell_syntax_findings=(*found[number].shell_syntax_findings, _finding(alike))
+        )
     return found
 
 
 def _finding(alike: Sequence[Fault]) -> Finding:
     """Returns the finding for all faults with the same cause."""
     first, file = alike[0], alike[0].at.source
-    edits = tuple(Edit(fault.at, fault.meant) for fault in alike if fault.meant is not None)
+    edits = tuple(
+        Edit(fault.at, fault.correction) for fault in alike if fault.correction is not None
+    )
     fix = Fix("restore the plain text", edits)
     if len(edits) < len(alike):
         fix = guided("correct it by hand")
-    elif first.cause == Damage.CR.value and re.match(r".*\r\n", file.text):
+    elif first.cause == ToleratedErrorKind.CR.value and re.match(r".*\r\n", file.text):
         ends = re.finditer(r"(?<!\r)\r+(?=\n)", file.text)
         fix = Fix("use LF as the line end", tuple(Edit(file.span(*cr.span()), "") for cr in ends))
     read_as_written = first.cause in (_SEMICOLON, _LOST_BACKSLASH, _COMMENT)

@@ -392,7 +392,7 @@ def _find_uncertainties(
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
             may_have_more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
         names = (
-            *file.elsewhere,
+            *file.undefined_names,
             *(refusal.at for refusal in file.refusals if refusal.is_undefined_name),
         )
         undefined += filter(None, map(reading.place, names))

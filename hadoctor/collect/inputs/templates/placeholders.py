@@ -548,7 +548,8 @@ def _corosync_values(key: str) -> Sequence[str]:
     from hadoctor.model.options import OPTIONS
 
     option = next(
-        (option for option in reversed(OPTIONS) if option.key == key and not option.dead), None
+        (option for option in reversed(OPTIONS) if option.key == key and not option.why_ignored),
+        None,
     )
     if option is None or option.words:
         return option.words if option else ()

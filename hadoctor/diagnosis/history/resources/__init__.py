@@ -252,7 +252,7 @@ def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> In
     plan = chain.plans[0]
     effect = effect or _DEFAULT_EFFECT
     incident = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
-    disturbed = {action.resource: action for action in plan.actions if action.disturbs}
+    disturbed = {action.resource: action for action in plan.actions if action.interrupts_service}
     notes = (note for later in chain.plans for note in later.notes)
     for note in (note for note in notes if note.get("resource") in disturbed):
         resource, node = note.get("resource"), note.get("where")

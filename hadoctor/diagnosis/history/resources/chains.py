@@ -300,7 +300,7 @@ class _ChainBuilder:
                 if chain not in plan_by_chain:
                     plan_by_chain[chain] = replace(plan, actions=[], operations=[])
                 plan_by_chain[chain].actions.append(action)
-                if action.disturbs:
+                if action.interrupts_service:
                     self._down.add(action.resource)
                 if action.primary:
                     self._demoted.add(action.resource)
@@ -413,7 +413,7 @@ class _ChainBuilder:
             return chain
         # A new stop or move in a plan of the DC has a reason of its own. Without the DC's log each
         # operation is a plan by itself, so one that follows at once is part of the same recovery.
-        if action.disturbs:
+        if action.interrupts_service:
             return chain if not plan.dc_event and idle < _SETTLING_TIME else None
         if idle < _SETTLING_TIME:
             return chain
@@ -434,7 +434,9 @@ class _ChainBuilder:
         incident."""
         ongoing_chain = next(iter(ongoing.values()), None)
         disturbed = [
-            action for action in actions if action.disturbs and action.resource not in self._devices
+            action
+            for action in actions
+            if action.interrupts_service and action.resource not in self._devices
         ]
         if not plan.dc_event and (near := self._nearest_chain(plan, starts=not disturbed)):
             return near

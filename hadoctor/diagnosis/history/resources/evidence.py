@@ -222,7 +222,9 @@ class ServiceTimeline:
             if failure.task == "promote"
         }
         restarted = {
-            (action.resource, action.target) for action in chain.actions if action.disturbs
+            (action.resource, action.target)
+            for action in chain.actions
+            if action.interrupts_service
         }
         restarted |= {(failure.resource, failure.node) for failure in chain.failures}
         for sign in (*_operation_interruptions(chain), *_loss_interruptions(chain)):

@@ -364,7 +364,7 @@ class SchedulerAction(NamedTuple):
         return self.verb == "Promote" or self.role in (*_PRIMARY_ROLES, *_REPLICA_ROLES)
 
     @property
-    def disturbs(self) -> bool:
+    def interrupts_service(self) -> bool:
         """Returns whether the action interrupts a running resource."""
         return self.verb not in ("Start", "Promote") and not self.blocked
 

@@ -46,7 +46,7 @@ def steps_of_chain(
         # plan.
         text = describe_plan(plan.actions, services.devices)
         worth_showing = any(
-            action.disturbs for action in plan.actions
+            action.interrupts_service for action in plan.actions
         ) and not _is_recovery_from_loss(chain, plan)
         if (
             plan.dc_event

@@ -267,7 +267,11 @@ def _rule_shapes(suffix: str, source_since: str, parts_since: str) -> tuple[Shap
         (
             either_of(
                 group("id-ref"),
-                group("id", some=_RULE_PARTS, allows="boolean-op role score score-attribute"),
+                group(
+                    "id",
+                    at_least_one_of=_RULE_PARTS,
+                    allows="boolean-op role score score-attribute",
+                ),
             ),
             either_of(group("id-ref"), group("score"), group("score-attribute"), until="3.9"),
             either_of(group("score"), group("score-attribute"), required=False, since="3.9"),

@@ -152,7 +152,11 @@ _ACLS = (
             child("role_ref", "acl-role-reference", most=MANY),
             *(child(tag, "acl-entry", most=MANY) for tag in _PERMISSIONS),
         ),
-        (either_of(group("<role_ref>"), group(some="<read> <write> <deny>"), required=False),),
+        (
+            either_of(
+                group("<role_ref>"), group(at_least_one_of="<read> <write> <deny>"), required=False
+            ),
+        ),
     ),
     Shape(
         "acl_target",

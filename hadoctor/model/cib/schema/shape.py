@@ -233,9 +233,9 @@ MANY = 1 << 62
 """The value of `most` for a child that may occur any number of times."""
 
 
-def group(needs: str = "", *, allows: str = "", some: str = "") -> SchemaGroup:
+def group(needs: str = "", *, allows: str = "", at_least_one_of: str = "") -> SchemaGroup:
     """Returns a group of attributes and children; each argument holds space-separated names."""
-    return SchemaGroup(tuple(needs.split()), tuple(allows.split()), tuple(some.split()))
+    return SchemaGroup(tuple(needs.split()), tuple(allows.split()), tuple(at_least_one_of.split()))
 
 
 def either_of(

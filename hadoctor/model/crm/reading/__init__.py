@@ -235,4 +235,4 @@ def reject_keyword(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
     if lower in _INNER_KEYWORDS or "=" in text or text.endswith(":"):
         message = f"'{text}' is not a statement: the line above probably needs a '\\' at its end"
         cursor.fail(message, "", 0)
-    cursor.fail(f"unknown statement '{text}'", number=0, near=suggest(lower, keywords) or "")
+    cursor.fail(f"unknown statement '{text}'", number=0, suggestion=suggest(lower, keywords) or "")

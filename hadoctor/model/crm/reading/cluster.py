@@ -57,7 +57,9 @@ def _read_option_set(cursor: Cursor, nvset: Element) -> Element:
     nvset.head_end = max(nvset.head_end, cursor.words[cursor.at - 1].end)
     nvset.children.extend(read_rules(cursor))
     if cursor.dialect.session:
-        nvset.children.extend(read_pairs(cursor, _NO_TERMINATORS, bare=False, empty=False))
+        nvset.children.extend(
+            read_pairs(cursor, _NO_TERMINATORS, allow_bare_names=False, allow_empty_values=False)
+        )
     else:
         nvset.children.extend(read_pairs(cursor))
     return cursor.end(nvset)

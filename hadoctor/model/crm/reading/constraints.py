@@ -136,14 +136,14 @@ def read_location(cursor: Cursor) -> Element:
     _read_location_resources(cursor, constraint)
     cursor.end_head(constraint)
     while match := cursor.match(_ATTRIBUTE):
-        value = cursor.part(match, 2, named=True)
+        value = cursor.part(match, 2, has_name=True)
         role = cursor.dialect.role(value.text, match[1])
         cursor.set(constraint, match[1], value.with_text(role))
     if score := cursor.match(SCORE):
         set_score(constraint, cursor.part(score))
         constraint.attributes["node"] = cursor.identifier("the name of a node")
         if role_match := cursor.match(ROLE):
-            value = cursor.part(role_match, named=True)
+            value = cursor.part(role_match, has_name=True)
             constraint.attributes["role"] = value.with_text(cursor.dialect.role(value.text))
         return constraint
     rules = read_rules(cursor)

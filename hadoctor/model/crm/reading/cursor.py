@@ -102,18 +102,20 @@ class Cursor:
     def head_id(self) -> Value | None:
         """Takes `$id=ID` or `ID:`, with which some statements begin, and returns the id."""
         match = self.match(_ID)
-        return self.part(match, named=True) if match else self.optional_part(self.match(_HEAD_ID))
+        return (
+            self.part(match, has_name=True) if match else self.optional_part(self.match(_HEAD_ID))
+        )
 
     def id_or_reference(self) -> tuple[str, Value] | None:
         """Takes `$id=ID` or `$id-ref=ID`. Returns the name as written but without the dollar sign, and the
         id."""
         match = self.match(_ID_OR_REF)
-        return (match[1][1:], self.part(match, 2, named=True)) if match else None
+        return (match[1][1:], self.part(match, 2, has_name=True)) if match else None
 
     def describe(self, element: Element) -> None:
         """Takes `description=TEXT` if that is the current word, and sets it on the element."""
         if match := self.match(_DESCRIPTION):
-            element.attributes["description"] = self.part(match, named=True)
+            element.attributes["description"] = self.part(match, has_name=True)
 
     # Values and elements, with their positions in the text.
 
@@ -126,12 +128,12 @@ class Cursor:
             return Value(word.text, word.start, word.end)
         return Value(word.text, *word.place(0, len(word.text)))
 
-    def part(self, match: re.Match[str], group: int = 1, *, named: bool = False) -> Value:
-        """Returns a group of the match for the word that was taken last. `named` says that the word is
+    def part(self, match: re.Match[str], group: int = 1, *, has_name: bool = False) -> Value:
+        """Returns a group of the match for the word that was taken last. `has_name` says that the word is
         `name=value`, so the value also records where its name starts."""
         word = self.words[self.at - 1]
         place = word.place(*match.span(group))
-        return Value(match[group], *place, word.place(0, 0)[0] if named else NOWHERE)
+        return Value(match[group], *place, word.place(0, 0)[0] if has_name else NOWHERE)
 
     def optional_part(self, match: re.Match[str] | None, group: int = 1) -> Value | None:
         """Returns a group of the match as `part` does, or None if the group did not match."""
@@ -185,11 +187,13 @@ class Cursor:
         self.fail(f"'{self.texts[self.at]}' is not {what}", form)
 
     def fail(
-        self, message: str, form: str = "", number: int | None = None, near: str = ""
+        self, message: str, form: str = "", number: int | None = None, suggestion: str = ""
     ) -> NoReturn:
-        """Reports a syntax error at a word. `near` is a suggested spelling."""
+        """Reports a syntax error at a word. `suggestion` is a suggested spelling."""
         raise StatementError(
-            ConfigRefusal(RefusalStage.SYNTAX, message, self.place(number), form, suggestion=near)
+            ConfigRefusal(
+                RefusalStage.SYNTAX, message, self.place(number), form, suggestion=suggestion
+            )
         )
 
     def unknown(
@@ -247,13 +251,13 @@ def read_pairs(
     cursor: Cursor,
     ends: frozenset[str] = TERMINATORS,
     *,
-    bare: bool = True,
-    empty: bool = True,
+    allow_bare_names: bool = True,
+    allow_empty_values: bool = True,
 ) -> list[Element]:
     """Reads `<nvpair>` elements until a word is in `ends` or is not a pair.
 
-    If `bare` is true, a word without `=` is a name without a value. If `empty` is true, a value may be
-    empty."""
+    If `allow_bare_names` is true, a word without `=` is a name without a value. If `allow_empty_values`
+    is true, a value may be empty."""
     pairs: list[Element] = []
     texts, count = cursor.texts, cursor.count
     at = cursor.at
@@ -263,14 +267,14 @@ def read_pairs(
             break
         first = text[0]
         if first == "$" or first == "@":
-            pair = _pair_with_id(cursor, at, text, bare)
+            pair = _pair_with_id(cursor, at, text, allow_bare_names)
         else:
             equals = text.find("=")
             if equals > 0:
-                if not empty and equals + 1 == len(text):
+                if not allow_empty_values and equals + 1 == len(text):
                     cursor.fail(f"'{text}' has no value", f"{text}VALUE", at)
                 pair = _ordinary_pair(cursor, at, equals)
-            elif bare and equals < 0 and ":" not in text:
+            elif allow_bare_names and equals < 0 and ":" not in text:
                 pair = _pair_without_value(cursor, at)
             else:
                 break
@@ -331,9 +335,9 @@ def _pair_with_id(cursor: Cursor, at: int, text: str, bare: bool) -> Element | N
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
 
-    def part(group: int, *, named: bool = False) -> Value:
+    def part(group: int, *, has_name: bool = False) -> Value:
         # The offset of the name; -1 is NOWHERE.
-        start = word.place(0, 0)[0] if named else -1
+        start = word.place(0, 0)[0] if has_name else -1
         return Value(match[group], *word.place(*match.span(group)), start)
 
     if text[0] == "@":
@@ -343,7 +347,7 @@ def _pair_with_id(cursor: Cursor, at: int, text: str, bare: bool) -> Element | N
         return pair
     pair.attributes["id"] = part(1)
     pair.attributes["name"] = part(1 if match[2] is None else 2)
-    pair.attributes["value"] = part(3, named=True)
+    pair.attributes["value"] = part(3, has_name=True)
     return pair
 
 

@@ -42,7 +42,7 @@ def _read_rule(cursor: Cursor) -> Element:
         rule.attributes[name] = value
         referenced = name == "id-ref"
     if role := cursor.match(ROLE):
-        value = cursor.part(role, named=True)
+        value = cursor.part(role, has_name=True)
         rule.attributes["role"] = value.with_text(cursor.dialect.role(value.text))
     if referenced:
         return cursor.end(rule)
@@ -101,7 +101,7 @@ def _read_operator(cursor: Cursor) -> tuple[Value | None, Value]:
     before, colon, after = text.rpartition(":")
     if after.lower() not in OPERATORS or (colon and before.lower() not in types):
         if text in _OPERATOR_SYMBOLS:
-            cursor.fail(f"unknown operator '{text}'", near=_OPERATOR_SYMBOLS[text])
+            cursor.fail(f"unknown operator '{text}'", suggestion=_OPERATOR_SYMBOLS[text])
         cursor.raise_missing("an operator", f"[{'|'.join(types)}:]{'|'.join(OPERATORS)}")
     at = cursor.at
     cursor.at += 1

@@ -40,7 +40,7 @@ def _options_by_name(place: Place, pacemaker: Target) -> Mapping[str, PacemakerO
         for row in OPTIONS
         if row.place is source
     ]
-    known = [row for row in rows if row.known_to(pacemaker)]
+    known = [row for row in rows if row.applies_to(pacemaker)]
     by_name = {legacy: row for row in known for legacy in row.legacy}
     for row in reversed(known):
         by_name[row.name] = row
@@ -110,7 +110,9 @@ def suggest_option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemak
 def places_with_option(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
     """Returns the places that have an option of this name, e.g. operations for a `timeout` that was set on
     a resource."""
-    known = (row for row in OPTIONS if name in (row.name, *row.legacy) and row.known_to(pacemaker))
+    known = (
+        row for row in OPTIONS if name in (row.name, *row.legacy) and row.applies_to(pacemaker)
+    )
     return tuple(dict.fromkeys(row.place for row in known))
 
 

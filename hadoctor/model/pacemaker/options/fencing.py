@@ -94,7 +94,7 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "fence nodes that have not been seen since the start",
         "true",
-        advanced=True,
+        is_for_experts=True,
         note="with false, nodes that were never seen are assumed to be dead",
     ),
     PacemakerOption(
@@ -156,7 +156,7 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
         "a partition without quorum may fence remote nodes",
         "false",
         since="3.0.1",
-        advanced=True,
+        is_for_experts=True,
     ),
 )
 
@@ -165,7 +165,7 @@ _HOST_ARGUMENT = PacemakerOption(
     "pcmk_host_argument",
     OptionType.TEXT,
     "the agent's parameter for the node to fence; none: the agent gets no such parameter",
-    advanced=True,
+    is_for_experts=True,
 )
 
 
@@ -179,7 +179,7 @@ def _action_parameters(action: str) -> tuple[PacemakerOption, ...]:
             OptionType.TEXT,
             f"the command to give to the agent for {action}",
             action,
-            advanced=True,
+            is_for_experts=True,
         ),
         PacemakerOption(
             Place.FENCE,
@@ -187,7 +187,7 @@ def _action_parameters(action: str) -> tuple[PacemakerOption, ...]:
             OptionType.TIMEOUT,
             f"how long {action} may take, instead of the timeout for all",
             "60s",
-            advanced=True,
+            is_for_experts=True,
         ),
         PacemakerOption(
             Place.FENCE,
@@ -195,7 +195,7 @@ def _action_parameters(action: str) -> tuple[PacemakerOption, ...]:
             OptionType.INTEGER,
             f"how often {action} is tried within its timeout",
             "2",
-            advanced=True,
+            is_for_experts=True,
         ),
     )
 

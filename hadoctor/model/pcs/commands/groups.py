@@ -374,5 +374,5 @@ def _find_node_resources(cib: Cib, node: Word, *settings: str) -> list[Element]:
         dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive")
     )
     if not primitives:
-        cib.notices.elsewhere.append(node.at)
+        cib.notices.undefined_names.append(node.at)
     return primitives

@@ -251,7 +251,7 @@ def remove_operation(cib: Cib, invocation: Invocation) -> None:
         if op := cib.find(name.text, "op"):
             cib.remove(op)
         else:
-            cib.notices.elsewhere.append(name.at)
+            cib.notices.undefined_names.append(name.at)
         return
     wanted = _parse_single_operation(invocation)
     primitive = resources.require_resource(cib, invocation, name, "primitive")
@@ -310,7 +310,7 @@ def delete(cib: Cib, invocation: Invocation) -> None:
         else:
             # Scripts delete leftovers before they create resources. So the name is not reported as unknown,
             # even if it resembles a defined one.
-            cib.notices.elsewhere.append(name.at)
+            cib.notices.undefined_names.append(name.at)
 
 
 def _selected_resources(cib: Cib, invocation: Invocation) -> Iterator[tuple[Element, Span]]:

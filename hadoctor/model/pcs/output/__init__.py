@@ -77,7 +77,7 @@ class LoadedOutput(NamedTuple):
     """The configuration that a paste shows."""
 
     configuration: Element
-    sure: bool
+    is_fully_parsed: bool
     """Whether every line was understood."""
     hidden: HiddenParts
     """The parts of the configuration that the paste does not show."""

@@ -27,7 +27,7 @@ class ActionKind(Enum):
     PROMOTE = "promote"
 
     @property
-    def disturbs(self) -> bool:
+    def interrupts_service(self) -> bool:
         """Returns whether the action can interrupt a service."""
         return self not in (ActionKind.RELOAD, ActionKind.START, ActionKind.PROMOTE)
 
@@ -124,7 +124,7 @@ class PacemakerPrediction(NamedTuple):
         if self.rejected or self.unknown:
             return PlanOutcome.REJECTED if self.rejected else PlanOutcome.INCOMPLETE
         disturbs = any(
-            action.kind.disturbs
+            action.kind.interrupts_service
             for action in (*self.actions, *self.effects_after_maintenance.actions)
         )
         return PlanOutcome.DISRUPTIVE if disturbs else PlanOutcome.HARMLESS

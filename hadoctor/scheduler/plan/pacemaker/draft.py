@@ -90,7 +90,9 @@ class ConfigurationDraft:
         if len(orders) == 1 and not any(changed_parts(before, after)):
             return
         schema = schema_version_text(newest_schema(self.targets.pacemaker))
-        refusal = next((problem for problem in validate(new, schema) if problem.refused), None)
+        refusal = next(
+            (problem for problem in validate(new, schema) if problem.rejects_configuration), None
+        )
         # If the old configuration is not valid either, the problem is not blamed on the change.
         if refusal and not any(validate(old, schema)):
             self.reload()

@@ -52,14 +52,15 @@ _NODE_COMMAND = re.compile(r"(?:node|cluster) (un)?(standby|maintenance)\b")
 _UNKNOWN_EFFECT = "the effect of this pcs command on the cluster is unknown"
 
 
-def is_read_only_pcs(words: Sequence[str], *, cut: bool = False) -> bool:
-    """Returns whether a command changes nothing. `cut` means that unknown words follow."""
+def is_read_only_pcs(words: Sequence[str], *, is_truncated: bool = False) -> bool:
+    """Returns whether a command changes nothing. `is_truncated` means that unknown words follow."""
     line = " ".join(word for word in words if not word.startswith("-"))
     # `x` stands for any unknown word. The unknown words could also complete `cluster config update`, which
     # changes corosync.conf, so that is tried too where it can follow.
     suffixes = (" x", " update x") if line in ("", "cluster config") else (" x",)
     return all(
-        _READ_ONLY_COMMAND.fullmatch(line + suffix) for suffix in (suffixes if cut else ("",))
+        _READ_ONLY_COMMAND.fullmatch(line + suffix)
+        for suffix in (suffixes if is_truncated else ("",))
     )
 
 
@@ -171,13 +172,14 @@ class PcsInterpreter:
                 raise RejectedError(f"{error.why}{did_you_mean(error.suggestion)}") from None
             except NotUnderstoodError as error:
                 raise UnpredictableError(f"the command was not understood: {error.why}") from None
-            if refused := [refusal for refusal in cib.notices.refusals if refusal.refused]:
+            if refused := [
+                refusal for refusal in cib.notices.refusals if refusal.rejects_configuration
+            ]:
                 raise RejectedError(refusal_note(refused[0]).text)
             if cib.notices.unchecked:
                 raise UnpredictableError(_UNKNOWN_EFFECT)
             removes = not {"delete", "remove"}.isdisjoint(words[1:3])
-            # `notices.elsewhere` has the names that the command changes but the configuration lacks.
-            if cib.notices.elsewhere or (removes and canonical(cib.configuration) == before):
+            if cib.notices.undefined_names or (removes and canonical(cib.configuration) == before):
                 raise RejectedError("what it removes is not in the configuration")
 
     def _operate(self, invocation: Invocation, words: list[str]) -> bool:

@@ -175,12 +175,14 @@ def _baseline_problems(old: OldCluster) -> Iterator[PredictionNote]:
         yield PredictionNote(
             "Pacemaker is not running; to compare with its stored CIB, use --against"
         )
-    elif template or not pacemaker.sure or file.elsewhere:
+    elif template or not pacemaker.is_fully_parsed or file.undefined_names:
         yield PredictionNote(
             "the current configuration is incomplete", origin(file.source.span(0, 0))
         )
     elif not has_status(file):
-        for text, at in (refusal_note(refusal) for refusal in file.refusals if refusal.refused):
+        for text, at in (
+            refusal_note(refusal) for refusal in file.refusals if refusal.rejects_configuration
+        ):
             yield PredictionNote(f"the current configuration is not valid: {text}", at)
 
 
@@ -428,7 +430,7 @@ def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
     new, file, _ = change.text
     if file.notation == CIB:
         return LoadMode.REPLACE if not _is_generated(new.configuration) else LoadMode.UPDATE
-    if HiddenParts.STATEMENTS in new.hidden or file.elsewhere:
+    if HiddenParts.STATEMENTS in new.hidden or file.undefined_names:
         return LoadMode.UPDATE
     if file.notation != CRM or (new.whole and new.nodes and new.primitives):
         return LoadMode.REPLACE
@@ -444,7 +446,7 @@ def is_new_version(text: ConfigurationText, old: ConfigurationText) -> bool:
     repeated = sum(primitive.id in new.resources for primitive in before.primitives)
     names = {os.path.basename(file.source.name) for file in (text.file, old.file)}
     # A partial text is complete enough if it lists nodes, or if the old one is partial too and not a CIB.
-    complete = not new.partial or bool(new.nodes) or (before.partial and old.file.cib is None)
+    complete = not new.is_partial or bool(new.nodes) or (before.is_partial and old.file.cib is None)
     return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * repeated)
 
 
@@ -466,7 +468,7 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
         simulation.unknown.append(PredictionNote(why, origin(at)))
     elif mode is LoadMode.UPDATE and file.notation == CRM:
         ScriptInterpreter(draft).load(file.source, update=True)
-    elif refused := [refusal for refusal in file.refusals if refusal.refused]:
+    elif refused := [refusal for refusal in file.refusals if refusal.rejects_configuration]:
         # Report at most ten refusals.
         simulation.rejected += map(refusal_note, refused[:10])
     elif mode is LoadMode.REPLACE:
@@ -484,7 +486,7 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
     )
     if mode is LoadMode.REPLACE:
         simulation.rejected += (
-            PredictionNote(f"'{at.text}' is not defined", origin(at)) for at in file.elsewhere
+            PredictionNote(f"'{at.text}' is not defined", origin(at)) for at in file.undefined_names
         )
 
 

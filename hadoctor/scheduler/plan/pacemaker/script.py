@@ -71,12 +71,13 @@ class ScriptInterpreter:
         """Applies the commands in order, and commits the result."""
         source = commands.source
         self.simulation.unknown += (
-            PredictionNote("hadoctor cannot tell what this does", at) for at in commands.unread
+            PredictionNote("hadoctor cannot tell what this does", at)
+            for at in commands.unread_spans
         )
         self.simulation.unknown += _inline_command_notes(source.file)
         at = source.span(0, 0)
         for step in commands.steps:
-            piece = step.lead if isinstance(step, Call) else step.piece
+            piece = step.text_with_prompt if isinstance(step, Call) else step.piece
             if isinstance(step, OtherLine) and step.kind == "comment":
                 continue
             if isinstance(step, Call) and step.program.name in ("crm", "pcs", *PACEMAKER_TOOLS):
@@ -84,7 +85,7 @@ class ScriptInterpreter:
                 # changed.
                 self.draft.commit(at)
             at = source.span(piece.start, piece.end)
-            with self._errors_as_notes(at, certain=isinstance(step, OtherLine) or step.certain):
+            with self._errors_as_notes(at, certain=isinstance(step, OtherLine) or step.always_runs):
                 if isinstance(step, Call):
                     self._run_call(step, source, at)
                 else:
@@ -128,8 +129,13 @@ class ScriptInterpreter:
                 words = " ".join(
                     (step.program.name, *(word.text for word in step.program.arguments))
                 )
-                if not _CONFIGURING_COMMAND.match(words) and step.lead.text not in old.file.text:
-                    at = origin(commands.source.span(step.lead.start, step.lead.end))
+                if (
+                    not _CONFIGURING_COMMAND.match(words)
+                    and step.text_with_prompt.text not in old.file.text
+                ):
+                    at = origin(
+                        commands.source.span(step.text_with_prompt.start, step.text_with_prompt.end)
+                    )
                     yield PredictionNote("a new command that is not part of the configuration", at)
 
     @contextmanager
@@ -142,7 +148,7 @@ class ScriptInterpreter:
         except RejectedError as error:
             if self._builds and isinstance(error, ExistsError):
                 raise
-            # A command with a condition or an `||` is not `certain`: the script expects that it may not
+            # A command with a condition or an `||` does not always run: the script expects that it may not
             # apply. Its refusal is therefore only a warning.
             notes = self.simulation.rejected if certain else self.simulation.warnings
             text = str(error) if certain else f"left out, as it would fail: {error}"
@@ -169,7 +175,7 @@ class ScriptInterpreter:
         if is_harmless(call):
             return
         if name in ("commit", "verify", "up", "end", "quit") and not arguments:
-            self._run_crm_line(OtherLine("crm", call.lead), source)
+            self._run_crm_line(OtherLine("crm", call.text_with_prompt), source)
             return
         if name not in ("crm", "pcs", *PACEMAKER_TOOLS):
             # Name the program only if the word looks like the name of one.
@@ -192,7 +198,7 @@ class ScriptInterpreter:
             raise UnpredictableError(
                 "a condition decides whether this runs instead of an earlier command"
             )
-        if not call.certain:
+        if not call.always_runs:
             self.simulation.assumed.append("commands run whatever their conditions are")
         if name == "pcs":
             text = DerivedSource(
@@ -220,7 +226,11 @@ class ScriptInterpreter:
         update = texts[1:] == ["load", "update", "-"]
         if call.input and (update or not texts[1:]):
             level = [] if update else _join_words(argument.written for argument in arguments)
-            lines = [*level, added_piece("\n", call.lead.end), *call.input.content.value]
+            lines = [
+                *level,
+                added_piece("\n", call.text_with_prompt.end),
+                *call.input.content.value,
+            ]
             self.load(DerivedSource(source, lines), update=update, force=force)
         elif texts[1:] or texts[:1] in (["status"], ["help"], ["verify"]):
             text = DerivedSource(source, _join_words(argument.written for argument in arguments))
@@ -237,7 +247,9 @@ def non_corosync_notes(commands: Commands | Source | None) -> Iterator[Predictio
         if isinstance(step, Call) and not _changes_nothing(step):
             name, arguments, _ = step.program
             if name != "pcs" or not is_for_corosync([word.text for word in arguments]):
-                at = origin(commands.source.span(step.lead.start, step.lead.end))
+                at = origin(
+                    commands.source.span(step.text_with_prompt.start, step.text_with_prompt.end)
+                )
                 yield PredictionNote("a corosync.conf does not tell what this command does", at)
 
 
@@ -261,7 +273,7 @@ def _is_read_only(name: str, words: Sequence[str], *, cut: bool = False) -> bool
         with suppress(UnpredictableError):
             return not cut and not parse_options(name, words)
     return (
-        is_read_only_pcs(words, cut=cut)
+        is_read_only_pcs(words, is_truncated=cut)
         if name == "pcs"
         else name == "crm" and is_read_only_crm(words)
     )
@@ -464,7 +476,7 @@ class Commands(NamedTuple):
     source: Source
     """The text that the pieces of the steps refer to."""
     steps: tuple[Call | OtherLine, ...]
-    unread: tuple[Span, ...] = ()
+    unread_spans: tuple[Span, ...] = ()
     """The places of the tasks of a playbook that do something without a command, and of a text that is too
     long to follow."""
 

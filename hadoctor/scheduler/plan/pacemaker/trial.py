@@ -131,7 +131,7 @@ class SimulatedCluster:
         Pending actions are not blamed on the change, so a pending restart would hide a restart that the
         change causes too. The pending one may not even be real: if a support bundle has replaced names in
         the parameters, they no longer fit the digests in the status."""
-        pending = {action for action in unchanged.actions if action.kind.disturbs}
+        pending = {action for action in unchanged.actions if action.kind.interrupts_service}
         if not pending or not unchanged.settled:
             return None
         reaction = simulate_reaction(self._scheduler, unchanged.status, old, new)

@@ -61,6 +61,7 @@ class ClusterView:
     def hosts(self) -> dict[str, NodeState]:
         """Returns the nodes by name, without the guest nodes of bundles."""
         state = self.outcome.state
+        # `around` is the kind of container that the resource is in: group, clone or bundle.
         inside = {resource.id for resource in state.resources if resource.around == "bundle"}
         return {node.name: node for node in state.nodes if node.name not in inside}
 

@@ -239,6 +239,7 @@ def _active_nodes(resource: Resource, outcome: TransitionOutcome) -> list[str]:
 
 def _host_node(outcome: TransitionOutcome, node: str) -> str:
     """Returns the node that runs the replica of a bundle; for any other node, the node itself."""
+    # `around` is the kind of container that the resource is in: group, clone or bundle.
     replicas = (resource for resource in outcome.state.resources if resource.around == "bundle")
     return next(
         (replica.nodes[0] for replica in replicas if replica.id == node and replica.nodes), node
