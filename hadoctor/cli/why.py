@@ -25,7 +25,7 @@ from hadoctor.cli.output import use_color
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.diagnosis.account import latest_incident
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
@@ -217,7 +217,7 @@ def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
     try:
         if not has_status(cluster.file) and cluster.live:
             return Unknown(_PACEMAKER_DOWN)
-        if not has_status(cluster.file) and _cluster_state(cluster):
+        if not has_status(cluster.file) and cluster.state():
             # The scheduler needs the status section. The handler below answers from crm_mon's output
             # instead.
             raise SchedulerError(_NO_STATUS)
@@ -233,26 +233,13 @@ def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
             explain_resource_without_scheduler,
         )
 
-        if (state := _cluster_state(cluster)) is None:
+        if (state := cluster.state()) is None:
             return Unknown(str(error))
         if is_node:
             return explain_node_without_scheduler(state, name, str(error))
         return explain_resource_without_scheduler(
             cluster.pacemaker, state, name, not_on, str(error)
         )
-
-
-def _cluster_state(cluster: ClusterInput) -> ClusterState | None:
-    """Returns the state that crm_mon printed, or else hadoctor's own reading of the status in the CIB."""
-    if isinstance(state := cluster.facts.get(ClusterState), ClusterState):
-        return state if state.nodes and state.resources else None
-    if not has_status(cluster.file):
-        return None
-    from hadoctor.collect.bundle.status import CibStatus
-    from hadoctor.collect.probe.query import parse_xml_output
-
-    cib = parse_xml_output("", cluster.file.source.data.decode("utf-8", "replace"))
-    return CibStatus(cib, cluster.pacemaker).cluster(cluster.taken) if cib else None
 
 
 def _give_up(

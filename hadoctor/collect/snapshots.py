@@ -7,9 +7,10 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, subjects
-from hadoctor.facts import Facts
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import Unreachable
-from hadoctor.facts.node.cluster import FailedOn
+from hadoctor.facts.logs.events import Event
+from hadoctor.facts.node.cluster import ClusterState, FailedOn
 from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Paths, group_peers
@@ -135,27 +136,50 @@ RECENT_SECONDS = 3600.0
 
 
 def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    """Returns the node with the events that explain its incidents, if it shows trouble or has just had
-    some."""
+    """Returns the node with the events that explain its incidents, if a node is down or there has just been
+    trouble."""
     from hadoctor.collect.probe.gather import Probe, gather
-    from hadoctor.collect.probe.node import troubled
+    from hadoctor.collect.probe.node import is_ring_troubled, troubled
 
-    log = node.facts.get(Log)
+    log, cluster = node.facts.get(Log), node.facts.get(ClusterState)
     if not isinstance(log, Log):
         return node
-    signs = [event.time for event in log.events if event.kind in TROUBLE_KINDS]
-    is_recent = max(signs, default=0.0) > log.now - RECENT_SECONDS
-    if not (is_recent or troubled(node.facts)):
+    is_down = (
+        is_ring_troubled(node.facts) or not all(member.steady for member in cluster.nodes)
+        if isinstance(cluster, ClusterState)
+        else troubled(node.facts)
+    )
+    # If this node is the one that is down, its daemons have logged nothing since.
+    signs = (
+        event.time
+        for event in log.events
+        if event.kind in TROUBLE_KINDS or (is_down and (event.kind == "lost" or not log.running))
+    )
+    latest = min(log.now, max(filter(None, signs), default=log.now * is_down))
+    if not is_down and latest < log.now - RECENT_SECONDS:
         return node
-    from hadoctor.collect.logs import read_recent_log
-
-    # A node may have been down for days. If it is this one, its daemons have logged nothing since.
-    departures = (event.time for event in log.events if event.kind == "lost" or not log.running)
-    latest = max(filter(None, (*signs, *departures)), default=log.now)
-    since = min(latest, log.now) - RECENT_SECONDS
-    probe = Probe(RecentLog, "recent log", partial(read_recent_log, since))
+    probe = Probe(RecentLog, "recent log", partial(_read_recent_log, latest - RECENT_SECONDS))
     found = gather(world, [probe], timeout=RECENT_LOG_TIMEOUT).facts
     return node._replace(facts={**node.facts, **mask_messages(node._replace(facts=found)).facts})
+
+
+def _read_recent_log(since: float, world: World) -> RecentLog | Unknown:
+    """Returns the recent events. Facts are passed on to other people, so of the commands that were run with
+    sudo, only the arguments of known programs are kept."""
+    from hadoctor.collect.logs import read_recent_log
+    from hadoctor.collect.probe.changes.logged import quotable_command
+
+    def redacted(event: Event) -> Event:
+        user, command = event.values["user"], event.values["command"]
+        command = quotable_command(command) or command.partition(" ")[0]
+        line = f"sudo: {user} : COMMAND={command}"
+        return event._replace(line=line, values={"user": user, "command": command})
+
+    log = read_recent_log(since, world)
+    if isinstance(log, Unknown):
+        return log
+    events = (redacted(event) if event.kind == "sudo" else event for event in log.events)
+    return log._replace(events=tuple(events))
 
 
 class Roster:

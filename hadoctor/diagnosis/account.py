@@ -17,11 +17,13 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, is_current_problem, is_measured, layer_of, when_of
 from hadoctor.engine import Account, Cause
+from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.gaps import timed_out
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
 from hadoctor.facts.node.membership import Alive
@@ -155,7 +157,14 @@ def with_incidents(
 ) -> tuple[list[Cause], Account]:
     """Returns the causes with the incidents behind them, and the account without its transition."""
     if history is None:
-        return list(causes), Account(recent=describe_recent_incident(snapshots.members))
+        logs = (member.facts.get(RecentLog) for member in snapshots.members)
+        unread = (
+            f"the logs were not searched for an incident ({log.why})"
+            for log in logs
+            if isinstance(log, Unknown) and timed_out(log)
+        )
+        recent = describe_recent_incident(snapshots.members) or next(unread, "")
+        return list(causes), Account(recent=recent)
     linker = _IncidentLinker(list(causes), history, snapshots, roster)
     for incident in reversed(history.incidents):
         linker.link(incident)
@@ -184,9 +193,11 @@ class _IncidentLinker:
         # A node that is cut off may well send packets. One that went down has then been started again.
         if incident.trigger is not Trigger.CUT_OFF:
             down -= self.sending
+        # Pasted lines that report a loss are about that incident, even if the node is back.
+        logged = self._hosts(incident.lost) - self.settled if self.pasted else frozenset()
         self.settled |= self._hosts(incident.lost)
-        if down:
-            self._link_node(incident, down)
+        if down or logged:
+            self._link_node(incident, down, logged)
         if incident.trigger is Trigger.FAILURE and incident not in self.told:
             self._link_resources(incident)
         elif incident.trigger is Trigger.STOOD_STILL and incident not in self.told:
@@ -212,7 +223,8 @@ class _IncidentLinker:
         observer = self.roster.owner(reported.finding.at)
         nodes = {
             _Sign.DAEMON: self._seen_on(reported),
-            _Sign.MEMBERSHIP: named,
+            # A message of corosync has only the ID of the node that it lost.
+            _Sign.MEMBERSHIP: named or (down if reported.finding.shows else named),
             _Sign.ALONE: self._hosts([] if _went_down(incident) else [observer]),
             _Sign.PACEMAKER: named,
             _Sign.LINKS: named if self._age(incident.end) < JUST_NOW else frozenset(),
@@ -221,7 +233,7 @@ class _IncidentLinker:
             (sign for sign in _Sign if shows & _SIGN_CONDITIONS[sign] and nodes[sign] & down), None
         )
 
-    def _link_node(self, incident: Incident, down: frozenset[str]) -> None:
+    def _link_node(self, incident: Incident, down: frozenset[str], logged: frozenset[str]) -> None:
         """Makes the incident the cause of the findings that only say that its nodes are down. A defect that
         explains these findings stays their cause."""
         went_down = _went_down(incident)
@@ -230,7 +242,12 @@ class _IncidentLinker:
             shown = [
                 (sign, reported)
                 for reported in cause.findings
-                if (sign := self._sign(reported, incident, down)) is not None
+                if (
+                    sign := self._sign(
+                        reported, incident, logged if reported.finding.shows else down
+                    )
+                )
+                is not None
             ]
             if cause.incident or not shown:
                 continue
@@ -239,7 +256,11 @@ class _IncidentLinker:
             # No packet comes back from a node that is down, which says nothing about the network.
             is_silence = (
                 went_down
-                and (is_measured(root) or isinstance(root.finding.data, Trail))
+                and (
+                    is_measured(root)
+                    or root.finding.by_exclusion
+                    or isinstance(root.finding.data, Trail)
+                )
                 and frozenset() < self._hosts(self.roster.named(root)) <= down
             )
             if is_silence or (shown[0][1] is root and not causal_role(root).causes):

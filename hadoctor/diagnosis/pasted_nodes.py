@@ -203,9 +203,23 @@ def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[No
     """Yields the pasted log lines of each node."""
     for name, node_parts in parts_by_node(parts).items():
         if text := "".join(part.answers.log for part in node_parts):
-            yield pasted_node_log(
-                name or UNNAMED, text, max(part.answers.taken for part in parts) or current_time
-            )
+            now = max(part.answers.taken for part in parts) or current_time
+            yield _with_covered_periods(pasted_node_log(name or UNNAMED, text, now), text, now)
+
+
+def _with_covered_periods(log: NodeLog, text: str, now: float) -> NodeLog:
+    """Returns a pasted log with the periods that it covers, as `hadoctor history` finds them, if it goes on
+    through a boot. It is then a system log and no selection of lines, so that its silence has a meaning."""
+    if not any(event.kind == "boot" for event in log.events):
+        return log
+    from hadoctor.collect.logs.hosts import ScannedLog, sort_by_node
+    from hadoctor.facts.logs.catalogue import search_keys
+    from hadoctor.facts.logs.scan import Scanner
+
+    scanner = Scanner(search_keys(), (0, 0), now)
+    scanner.add(log.events[0].origin, [text.encode("utf-8", "replace")], now)
+    scanned = sort_by_node([ScannedLog(scan, log.node) for scan in scanner.scans()], {}, now)
+    return log._replace(covered=tuple(period for node in scanned.nodes for period in node.covered))
 
 
 def _cluster_wide_content(part: ParsedPart) -> ParsedPart:

@@ -107,17 +107,25 @@ def _setting_change(event: Event) -> Change | None:
     return None
 
 
-def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
-    """Returns the change for a command that was run with sudo, or None if the command is irrelevant."""
-    path, blank, arguments = event.values["command"].partition(" ")
+def quotable_command(command: str) -> str:
+    """Returns a command line without its directory and its secrets, or an empty string if the program has no
+    bearing on the cluster."""
+    path, blank, arguments = command.partition(" ")
     tool = path.rpartition("/")[2]
     if topic_of(tool) is ChangeTopic.OTHER and not _TOOLS.fullmatch(tool):
-        return None
+        return ""
     if tool == "sed":
         # sed's script may contain an old and a new password, without a keyword by which `redact_line` would
         # recognise them. So only the path of the file is kept.
         arguments = "... " + arguments.rpartition(" ")[2] if " /" in arguments else "..."
-    line = redact_line(quotable(tool + blank + arguments))
+    return redact_line(quotable(tool + blank + arguments))
+
+
+def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
+    """Returns the change for a command that was run with sudo, or None if the command is irrelevant."""
+    if not (line := quotable_command(event.values["command"])):
+        return None
+    tool = line.partition(" ")[0]
     topic = topic_of(tool) if topic_of(tool) is not ChangeTopic.OTHER else topic_of(line)
     about = (
         used

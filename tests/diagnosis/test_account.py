@@ -1,0 +1,41 @@
+"""`diagnose`, `why` and `history` name the same incident for the same input."""
+
+import gzip
+import json
+from pathlib import Path
+
+import pytest
+
+from hadoctor.cli import main
+from tests.extent import further
+
+FIXTURES = Path(__file__).parents[2] / "fixtures"
+RECORDED = (
+    *("power-loss", "failed-stop", "corosync-paused"),
+    *further("network-cut", "firewall-reload", "fence-race", "monitor-timeout", "address-removed"),
+)
+
+
+@pytest.fixture
+def run(capsys):
+    def output(*arguments, form="json"):
+        with pytest.raises(SystemExit):
+            main([*map(str, arguments), f"--format={form}"])
+        text = capsys.readouterr().out
+        return json.loads(text) if form == "json" else text
+
+    return output
+
+
+def identity(incident):
+    return incident["trigger"], incident["node"], incident["fenced"], incident["start"][11:19]
+
+
+@pytest.mark.parametrize("name", RECORDED)
+def test_pasted_journals(run, tmp_path, name):
+    journals = sorted((FIXTURES / "incidents" / name).glob("*/journal.log.gz"))
+    paste = tmp_path / "paste.txt"
+    paste.write_bytes(b"".join(gzip.decompress(path.read_bytes()) for path in journals))
+    (logged,) = run("history", paste)["incidents"]
+    assert identity(run("diagnose", paste)["findings"][0]["incident"]) == identity(logged)
+    assert identity(run("why", logged["node"], paste)["incident"]) == identity(logged)
