@@ -567,6 +567,16 @@ def _failing_nodes(facts: Facts) -> Results:
                 (node(entry.name),),
                 Severity.WARNING,
             )
+    # The current period of the log begins with corosync's last start, so it would hide earlier crashes.
+    kills = [event for event in log.events_between(log.now - 3600) if event.kind == "killed"]
+    for name in ("corosync", "pacemaker", "sbd"):
+        times, age = _series(
+            [item.time for item in kills if item.values.get("daemon") == name], log
+        )
+        if times >= MIN_FAILURES:
+            text = f"{name} has crashed or was killed {times} times, the last time {ago(age)}"
+            command = sh("journalctl -u {}", name)
+            yield Breach(text, command, _STACK_DOWN | Condition.DAEMON_KILLED, (), Severity.WARNING)
 
 
 class _Check(NamedTuple):

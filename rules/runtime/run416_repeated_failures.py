@@ -1,6 +1,6 @@
 """# RUN416 repeated-failures
 
-A resource, node or link has failed at least three times and may well fail again, and no other rule reports it.
+A resource, daemon, node or link has failed at least three times and may well fail again, and no other rule reports it.
 
 ## Why
 

@@ -211,3 +211,13 @@ def test_a_split_brain_is_a_consequence_of_what_split_the_cluster():
     assert causes(diagnosis) == before
     assert "RUN412" in [one.code for one in diagnosis.report.causes[0].follows]
     assert diagnosis.report.health.of_node("n1:").status(Invariant.QUORUM) is Status.BROKEN
+
+
+def test_a_daemon_that_systemd_keeps_restarting(report_of):
+    event = {"kind": "killed", "line": "", "origin": "log", "values": {"daemon": "corosync"}}
+    log = {
+        "since": 1205,
+        "now": 1230,
+        "events": [{**event, "time": at} for at in (1000, 1100, 1200)],
+    }
+    assert own_codes(report_of(Log=log)) == ["RUN416"]

@@ -125,7 +125,7 @@ def test_resources(lab: Lab) -> None:
 def test_fencing_that_cannot_work_is_why_resources_wait(lab: Lab) -> None:
     with lab.cluster(nodes=3, pacemaker=True) as cluster:
         one, _, three = cluster.nodes
-        configure(one, "primitive web ocf:pacemaker:Dummy\nlocation here web 100: n3")
+        configure(one, "primitive job ocf:pacemaker:Dummy\nlocation here job 100: n3")
         configure(one, "primitive fence-n3 stonith:fence_lab params pcmk_host_list=n1")
         three.power("off")
         assert "UNCLEAN" in until(
