@@ -17,6 +17,7 @@ from hadoctor.collect.inputs.language import NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import RunningService, RunningServices
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
@@ -37,7 +38,7 @@ class ClusterInput(NamedTuple):
     file: PacemakerFile
     facts: Facts
     """All that is known about the node that it comes from. For a live node, these are only the
-    configurations, `Identity` and `ReplicaReports`."""
+    configurations, `Identity`, `ReplicaReports` and `RunningServices`."""
     live: bool = False
     """Whether it was read from a running node just now, and not from a file."""
     taken: float = 0.0
@@ -47,6 +48,8 @@ class ClusterInput(NamedTuple):
     """The route to the node that it comes from, with --all or --on."""
     only_file: bool = False
     """Whether the input has nothing but the configuration."""
+    down: tuple[tuple[str, RunningService], ...] = ()
+    """The services that are down although Pacemaker shows them as running, each after its live node."""
 
     @property
     def shell(self) -> Shell:
@@ -93,7 +96,8 @@ def read_cluster(
     clusters = [result for result in results if isinstance(result, ClusterInput)]
     if not clusters:
         return next(result for result in results if isinstance(result, Unknown))
-    return max(clusters, key=_reliability)
+    down = tuple(service for cluster in clusters for service in cluster.down)
+    return max(clusters, key=_reliability)._replace(down=down)
 
 
 def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
@@ -117,9 +121,10 @@ def _from_nodes(
     from hadoctor.collect.inputs.snapshot import installed_targets, subjects
     from hadoctor.collect.probe.applications import REPLICA_PROBES
     from hadoctor.collect.probe.node import probe_configurations
+    from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
 
     def poll(world: World) -> NodeSnapshot:
-        return probe_configurations(world, *REPLICA_PROBES)
+        return probe_configurations(world, *REPLICA_PROBES, *SERVICE_PROBES)
 
     nodes: list[tuple[NodeSnapshot, SshRoute | None]]
     if on is None:
@@ -135,8 +140,11 @@ def _from_nodes(
         *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))
         assert isinstance(node_subject, Subject)
         cluster = _from_facts(node_subject.facts)
+        running = node.facts.get(RunningServices)
+        services = running.services if isinstance(running, RunningServices) else ()
+        down = tuple((node.name, service) for service in services if service.problem)
         yield (
-            cluster._replace(live=True, route=route)
+            cluster._replace(live=True, route=route, down=down)
             if isinstance(cluster, ClusterInput)
             else cluster
         )

@@ -208,7 +208,9 @@ def _read_log_files(inputs: Sequence[str], period: Period) -> Logs:
 
 def _read_node_logs(on: Sequence[str] | None, period: Period) -> Logs:
     from hadoctor.collect.logs import fetch_logs, join_live_logs
+    from hadoctor.engine.site_rules import load_site_services
 
+    load_site_services()
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 

@@ -120,6 +120,8 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         and not (cluster.live or cluster.only_file)
     ):
         explanation = explanation._replace(notes=(*explanation.notes, _origin_note(cluster)))
+    if explanation and isinstance(cluster, ClusterInput):
+        explanation = _with_dead_services(explanation, cluster)
     if explanation and format_ == "human":
         write_terminal(report.lines(explanation), sys.stdout, color=use_color(color))
         sys.stdout.flush()
@@ -146,6 +148,20 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
     healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
+
+
+def _with_dead_services(answer: WhyAnswer, cluster: ClusterInput) -> WhyAnswer:
+    """Returns the answer about a resource, corrected by what its nodes show: the scheduler knows only the
+    result of the last monitor."""
+    resource = cluster.pacemaker.resources.get(answer.name)
+    members = {member.id for member in resource.walk()} if resource else set()
+    for node, service in cluster.down:
+        if service.resource in members:
+            dead = f"'{service.resource}' is down on {node}: {service.problem}"
+            return answer._replace(
+                text=f"{answer.text} according to Pacemaker, but {dead}", well=False
+            )
+    return answer
 
 
 def _origin_note(cluster: ClusterInput) -> str:

@@ -10,7 +10,7 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, redirect_stdout
+from contextlib import contextmanager, redirect_stdout, suppress
 from functools import cache, wraps
 from importlib import import_module, invalidate_caches
 from importlib.abc import Loader, MetaPathFinder
@@ -24,7 +24,7 @@ from typing import Any, NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.engine.config import NAMED_BY_OPTION, Config
+from hadoctor.engine.config import NAMED_BY_OPTION, Config, discover
 from hadoctor.engine.examples import Example, rule_examples, run_example
 from hadoctor.engine.judge import MAX_FINDINGS, describe_exception
 from hadoctor.engine.registry import SECTIONS, SITE_PACKAGE, RuleSelection, SiteRule, parse_page
@@ -61,6 +61,23 @@ def load_site_rules(config: Config) -> list[SiteRule | Input]:
     return load_rule_folders(config.rules)
 
 
+def load_site_services() -> None:
+    """Loads only the site's entries for the catalogue of services, for a command that runs no rules. `check`
+    and `diagnose` report why some cannot be used."""
+    services: list[ServiceEntry] = []
+    with suppress(ValueError, OSError):
+        config = discover(())
+        for folder in config.rules if config.rules and not why_untrusted(config) else ():
+            if not why_unsafe(folder):
+                services += _read_services(folder)
+    set_site_services(services)
+
+
+def _read_services(folder: str) -> tuple[ServiceEntry, ...]:
+    path = Path(folder, CATALOGUE_NAME)
+    return read_catalogue(decode_text(path.read_bytes())) if path.is_file() else ()
+
+
 def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     """Loads the rules in the folders. Returns an `Input` with the reason for each file that cannot be
     used. The site's entries for the catalogue of services are loaded too."""
@@ -78,7 +95,7 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
         catalogue = Path(folder, CATALOGUE_NAME)
         if not why and catalogue.is_file():
             try:
-                services += read_catalogue(decode_text(catalogue.read_bytes()))
+                services += _read_services(folder)
             except (ValueError, OSError) as error:
                 results.append(Input(str(catalogue), "rule", f"services not loaded: {error}"))
         elif not paths:

@@ -59,17 +59,19 @@ _ENDINGS = {
 }
 
 
-def describe_failure(failure: Failure) -> str:
-    """Returns a failure as a clause about its resource: `its start failed on n1 (exit reason)`."""
+def describe_failure(failure: Failure, named: str = "") -> str:
+    """Returns a failure as a clause about its resource: `its start failed on n1 (exit reason)`. `named` are
+    the nodes that the sentence has named already."""
+    place = "there" if failure.node == named else f"on {failure.node}"
     action = failure.task if failure.task not in ("promote", "demote") else f"{failure.task} action"
     outcome = summarize_failure(failure._replace(reason="")).rpartition(": ")[2]
     reason = telling_reason(failure.reason)
     if outcome == "timed out":
-        text, outcome = f"its {action} timed out on {failure.node}", ""
+        text, outcome = f"its {action} timed out {place}", ""
     elif (failure.task, outcome) == ("monitor", "not running"):
-        text, outcome = f"its monitor found it not running on {failure.node}", ""
+        text, outcome = f"its monitor found it not running {place}", ""
     else:
-        text = f"its {action} failed on {failure.node}"
+        text = f"its {action} failed {place}"
     is_general = outcome in ("error", "unknown error", "error occurred")
     details = ": ".join(filter(None, ("" if is_general else outcome, reason)))
     return f"{text} ({details})" if details else text

@@ -33,9 +33,11 @@ If the cluster works. Many warnings, and some errors, are harmless.
 """
 
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.events import MAX_UNREAD_LINES, UNKNOWN_AGENT_ERROR, is_unread
-from hadoctor.facts.logs.unread import Trouble, trouble_in
+from hadoctor.facts.logs.unread import Trouble, is_from_cluster, trouble_in
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -48,7 +50,7 @@ EXIT_WINDOW_SECONDS = 10.0
 
 
 @rule("RUN301", severity=Severity.WARNING, when=When.PAST)
-def unknown_error_logged(log: Log) -> Findings:
+def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     known = list(known_complaints(log))
     if any(meaning.causes for _, meaning in known):
         return
@@ -56,10 +58,16 @@ def unknown_error_logged(log: Log) -> Findings:
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
     # Next to a known problem, mere warnings are most likely its consequences.
     least = Trouble.FAILURE if known else Trouble.NONE
+    # The finding for a failure in the status quotes the first error of the service, and the others follow
+    # from that.
+    is_explained = isinstance(cluster, ClusterState) and any(
+        one.by_service for one in cluster.failures
+    )
     unread = [
         complaint
         for complaint in log.complaints
         if is_unread(complaint)
+        and not (is_explained and not is_from_cluster(complaint.line))
         and complaint.values.get("resource") not in failed
         and (complaint.kind == UNKNOWN_AGENT_ERROR or trouble_in(complaint.line) >= least)
     ]

@@ -33,8 +33,6 @@ If the next monitor is only seconds away. To work on a service by hand, put its 
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import quote_line
-from hadoctor.facts.logs.failures import STOPPED
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
@@ -60,14 +58,9 @@ def service_down(
     # If anything has moved while the probes ran, the processes may be of another moment than the status.
     # `at_work` means that Pacemaker is still starting or stopping resources.
     for service in () if cluster.at_work else running.services:
-        if not (service.is_down or service.frozen):
+        if not service.problem:
             continue
-        name, (state, at) = service.resource, _state(service)
-        message = f"'{name}' is down, although Pacemaker shows it as running: {state}"
-        if service.ending == STOPPED:
-            message += "; someone stopped it outside the cluster"
-        elif service.logged:
-            message += f"; it logged {quote_line(service.logged[0])}"
+        name = service.resource
         resource = None if isinstance(pacemaker, Unknown) else pacemaker.resources.get(name)
         is_unwatched = (
             isinstance(pacemaker, Pacemaker)
@@ -76,8 +69,8 @@ def service_down(
         )
         last_lines = Note(evidence(service.log, " | ".join(service.logged)), "its last messages")
         yield Finding(
-            message,
-            at=at,
+            f"'{name}' is down, although Pacemaker shows it as running: {service.problem}",
+            at=_evidence(service),
             notes=(last_lines,) if service.logged else (),
             why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
             if is_unwatched
@@ -92,12 +85,9 @@ def service_down(
         )
 
 
-def _state(service: RunningService) -> tuple[str, Span]:
+def _evidence(service: RunningService) -> Span:
     if service.frozen:
-        return "its processes are suspended (SIGSTOP)", evidence("ps -e -o stat,comm", "T")
+        return evidence("ps -e -o stat,comm", "T")
     if service.unit_state in ("", "active"):
-        program = service.programs[0]
-        return f"no {program} process exists", evidence("ps -e", f"no {program}")
-    states = {"failed": "has failed", "inactive": "is inactive", "auto-restart": "keeps failing"}
-    at = evidence(sh("systemctl status -- {}", service.unit), service.unit_state)
-    return f"{service.unit} {states[service.unit_state]}", at
+        return evidence("ps -e", f"no {service.programs[0]}")
+    return evidence(sh("systemctl status -- {}", service.unit), service.unit_state)

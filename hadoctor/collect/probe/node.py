@@ -25,6 +25,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import RunningServices
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
@@ -170,7 +171,7 @@ def troubled(facts: Mapping[type, Any]) -> bool:
     All nodes see a missing node, a broken link or a failed resource. So a node on which a change was made
     counts as troubled even if the harm is on another one."""
     stack, quorum, cluster = facts.get(Stack), facts.get(QuorumState), facts.get(ClusterState)
-    services, log = facts.get(Services), facts.get(Log)
+    services, log, running = facts.get(Services), facts.get(Log), facts.get(RunningServices)
     if not isinstance(stack, Stack) or not (stack.configured or stack.corosync):
         return False
     # If the quorum cannot be queried, that is trouble. So is a Pacemaker that has been used but does not
@@ -179,6 +180,7 @@ def troubled(facts: Mapping[type, Any]) -> bool:
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
         or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
         or is_ring_troubled(facts)
+        or (isinstance(running, RunningServices) and any(one.is_down for one in running.services))
         or (
             isinstance(services, Services)
             and any(service.active == "failed" for service in services.services)

@@ -87,6 +87,8 @@ def read_action(
     systemd and the service, and `files` are the service's own logs."""
     runs = list(executions(cluster.records, action.resource))
     run = _find_execution(action, runs)
+    # The status calls a probe a monitor.
+    action = action._replace(task=run.task) if run else action
     ended, node = (run.ended, run.node) if run else (action.time, "")
     has_agent = action.noticed and not action.unit
     by_agent = _agent_output(action, cluster.records, runs, run) if has_agent else []

@@ -191,6 +191,10 @@ class NoCluster(NamedTuple):
     """The tool's error message."""
 
 
+# For mypy, an assignment inside a NamedTuple would be a field.
+NoCluster.ABSENT = "only for pasted output of a status command"  # type: ignore[attr-defined]
+
+
 def _count_instances(resources: tuple[ResourceState, ...]) -> dict[str, int]:
     """Returns the number of running instances of each resource."""
     counts = dict.fromkeys((resource.id for resource in resources), 0)

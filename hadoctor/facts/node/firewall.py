@@ -9,6 +9,8 @@ from typing import NamedTuple
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared, varying
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.logs.events import quote_line
+from hadoctor.facts.logs.failures import STOPPED
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder, preferred_address
 from hadoctor.facts.node.network import Names, Routes
 from hadoctor.facts.node.traffic import Listener
@@ -270,6 +272,26 @@ class RunningService(NamedTuple):
         has_ended = self.unit_state in ("failed", "inactive", "auto-restart")
         is_settled = self.unit_state in ("", "active")
         return has_ended or (is_settled and bool(self.programs) and not self.processes)
+
+    @property
+    def problem(self) -> str:
+        """Returns how it is down, with what it has logged; empty if it is not."""
+        states = {
+            "failed": "has failed",
+            "inactive": "is inactive",
+            "auto-restart": "keeps failing",
+        }
+        if self.frozen:
+            return "its processes are suspended (SIGSTOP)"
+        if not self.is_down:
+            return ""
+        if self.unit_state in states:
+            text = f"{self.unit} {states[self.unit_state]}"
+        else:
+            text = f"no {self.programs[0]} process exists"
+        if self.ending == STOPPED:
+            return f"{text}; someone stopped it outside the cluster"
+        return f"{text}; it logged {quote_line(self.logged[0])}" if self.logged else text
 
     @property
     def is_front_end(self) -> bool:

@@ -34,10 +34,13 @@ Until the cause on that node is corrected.
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
+from functools import partial
+
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import INFINITY, ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, describe_failure, find_troubles, with_agent_error
@@ -55,9 +58,10 @@ def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings
         banned = trouble.instances.banned
         times = max(count.failures for count in banned)
         after = f" after {times} failures" if 1 < times < INFINITY else ""
+        nodes = listed(count.node for count in banned)
         finding = trouble.finding(
-            f"resource '{trouble.instances.id}' may not run on {', '.join(count.node for count in banned)} any more{after}",
+            f"resource '{trouble.instances.id}' may not run on {nodes} any more{after}",
             "a failover to that node does not work",
-            describe=describe_failure,
+            describe=partial(describe_failure, named=nodes),
         )
         yield with_agent_error(finding, trouble.failures, log)

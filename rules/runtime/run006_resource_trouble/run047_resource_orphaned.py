@@ -36,6 +36,7 @@ from itertools import chain
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, find_troubles
@@ -58,6 +59,6 @@ def resource_orphaned(cluster: ClusterState) -> Findings:
     )
     for trouble in chain.from_iterable(orphans):
         yield trouble.finding(
-            f"resource '{trouble.instances.id}' runs on {', '.join(trouble.instances.nodes)} but is no longer configured",
+            f"resource '{trouble.instances.id}' runs on {listed(trouble.instances.nodes)} but is no longer configured",
             "nothing monitors or stops it",
         )

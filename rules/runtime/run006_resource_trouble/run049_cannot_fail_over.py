@@ -54,7 +54,6 @@ from hadoctor.facts.node.cluster import (
     ClusterState,
     by_resource,
     explain_exit_code,
-    summarize_failure,
     without_instance_number,
 )
 from hadoctor.facts.node.log import Log
@@ -64,7 +63,7 @@ from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import crm_mon_evidence, with_agent_error
+from .._trouble import crm_mon_evidence, describe_failure, with_agent_error
 
 
 @rule(
@@ -93,9 +92,10 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             resource
         ):
             finding = Finding(
-                f"resource '{name}' cannot run on {failure.node}: {summarize_failure(failure)}",
+                f"resource '{name}' cannot run on {failure.node}: {describe_failure(failure, failure.node)}",
                 at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
-                why=explain_exit_code(failure) or "a failover to that node does not work",
+                why=("" if failure.by_service else explain_exit_code(failure))
+                or "a failover to that node does not work",
                 about=resources(name),
             )
             yield with_agent_error(finding, (failure,), log)

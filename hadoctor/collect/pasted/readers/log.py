@@ -31,6 +31,7 @@ from hadoctor.facts.logs.failures import (
     SERVICE_STAMP,
     ActionLog,
     Execution,
+    service_time,
 )
 from hadoctor.facts.logs.records import MONTH, Record, known_host, read_json_log, read_text_log
 from hadoctor.facts.logs.scan import (
@@ -106,6 +107,7 @@ _FORMS = (
     _JSON,
     _JOURNAL_MARKER,
     _CUSTOM_PREFIX.pattern,
+    SERVICE_STAMP,
 )
 _FIRST_LINE = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
 _RELEVANT_PROGRAM = re.compile(
@@ -185,7 +187,11 @@ def _is_relevant(record: Record) -> bool:
 
 @lru_cache(maxsize=2)
 def _all_records(text: str, now: float) -> list[Record]:
-    return pasted_records(text, {" - ": 0}, now)
+    """Returns all lines. Those in the form of a service's own log get their time from it."""
+    return [
+        record._replace(time=service_time(record.line, now, 0) or record.time)
+        for record in pasted_records(text, {" - ": 0}, now)
+    ]
 
 
 @lru_cache(maxsize=2)
@@ -306,7 +312,7 @@ def _from_json(line: str) -> str:
 
 
 _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
-LOG_READERS = (Reader("log lines", _FIRST_LINE, f"-- |{SERVICE_STAMP}", read_log_lines, _COMMANDS),)
+LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS),)
 STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
 """The reader for the lines that the others leave over."""
 
