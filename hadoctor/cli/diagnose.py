@@ -70,7 +70,8 @@ def diagnose(
         typer.Option(
             "--probe",
             help="Also send a few test packets to the other nodes, to measure the path from this"
-            " one. Needs no ssh. --all and --on always do that.",
+            " one, and test the configurations of the services in a sandbox. Needs no ssh. --all and"
+            " --on always do that.",
         ),
     ] = False,
     compare: Annotated[

@@ -15,7 +15,7 @@ from hadoctor.engine import ClusterFiles, Report, Skipped, corosync_2
 from hadoctor.engine.judge import MAX_FINDINGS, Judge, Results, deduplicate, describe_exception
 from hadoctor.engine.registry import RuleSelection, rule_files, rule_of
 from hadoctor.engine.settings import Settings
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.kinds import CollectionTime
 from hadoctor.facts.node.cluster import (
@@ -73,7 +73,7 @@ def run(
     if not any(subject.language == NODE and not subject.saved for subject in subjects):
         subjects = tuple(corosync_2.for_its_release(subject, targets) for subject in subjects)
     if any(subject.language == NODE for subject in subjects):
-        subjects = with_reasons(subjects, routes or {}, source)
+        subjects = with_takeovers(with_reasons(subjects, routes or {}, source), routes or {})
     report_inputs = list(
         dict.fromkeys(item.input if isinstance(item, Subject) else item for item in all_inputs)
     )
@@ -515,3 +515,63 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
     )
     banned = {descendant.id for resource in named for descendant in resource.walk()}
     yield from (Question(id_) for id_, state in stopped.items() if state.stopped and id_ in banned)
+
+
+# Combines what the nodes of a cluster have found out about its services, before the rules run.
+
+TAKEOVER_TIMEOUT = 5.0
+"""The timeout in seconds for simulating the loss of all nodes of a cluster."""
+_NOT_EXAMINED = Unknown("needs --all, --on or --probe", Missing.NOT_GIVEN)
+
+
+def with_takeovers(
+    subjects: Sequence[Subject], routes: Mapping[str, SshRoute]
+) -> tuple[Subject, ...]:
+    """Returns the subjects with the facts that need all nodes of their cluster."""
+    clusters: dict[object, list[Subject]] = {}
+    for subject in (subject for subject in subjects if subject.language == NODE):
+        if isinstance(state := subject.facts.get(ClusterState), ClusterState):
+            nodes, resources = (
+                (node.name for node in state.nodes),
+                (one.id for one in state.resources),
+            )
+            clusters.setdefault((state.dc, *nodes, *resources), []).append(subject)
+    replaced = {
+        id(member): member._replace(facts=facts)
+        for members in clusters.values()
+        for member, facts in zip(
+            members,
+            _combined_facts([member.facts for member in members], routes.get(members[0].saved)),
+            strict=True,
+        )
+    }
+    return tuple(replaced.get(id(subject), subject) for subject in subjects)
+
+
+def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Facts]:
+    """Yields the facts of each node with `Takeovers`, if the needs of the services were examined there. All
+    nodes also get each other's `ReplicaReports`, so that they report a replica alike."""
+    from hadoctor.facts.node.applications import Readiness, Takeovers
+    from hadoctor.facts.node.replication import ReplicaReports
+
+    asked = [one for facts in nodes if isinstance(one := facts.get(ReplicaReports), ReplicaReports)]
+    if asked[1:] and any(one.reports or one.errors for one in asked):
+        nodes = [facts.with_({ReplicaReports: ReplicaReports.combined(asked)}) for facts in nodes]
+    examined = [facts.get(Readiness) for facts in nodes]
+    readiness = {one.node: one for one in examined if isinstance(one, Readiness) and one.needs}
+    takeovers: Takeovers | Unknown = Takeovers()
+    if readiness:
+        from hadoctor.scheduler.simulate import Scheduler
+        from hadoctor.scheduler.verdict.survive import check_takeovers
+
+        with Scheduler(TAKEOVER_TIMEOUT, route) as scheduler:
+            takeovers = check_takeovers(scheduler, nodes[0], readiness)
+    for facts, own in zip(nodes, examined, strict=True):
+        if isinstance(own, Unknown) and own.kind is Missing.NOT_GIVEN:
+            known = facts.get(Takeovers)
+            result = known if isinstance(known, Takeovers) else _NOT_EXAMINED
+        elif isinstance(own, Readiness) and isinstance(takeovers, Takeovers):
+            result = takeovers._replace(node=own.node)
+        else:
+            result = own if isinstance(own, Unknown) else takeovers
+        yield facts.with_({Takeovers: result})

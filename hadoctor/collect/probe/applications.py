@@ -478,7 +478,7 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
         and copy.report.state is CopyState.BROKEN
         and id_ in pacemaker.resources
     )
-    return ReplicaReports(reports, tuple(filter(None, errors)))
+    return ReplicaReports(reports, tuple(filter(None, errors)), node)
 
 
 def _logged_error(world: World, resource: Resource, report: ReplicaReport) -> ReplicaReport | None:

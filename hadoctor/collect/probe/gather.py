@@ -45,7 +45,8 @@ class Probe(NamedTuple):
     """Whether the probe lets time pass between two queries. Such probes start first; see
     `node._with_head_start`."""
     sends: bool = False
-    """Whether the probe sends packets, and so only runs with --probe, --all and --on."""
+    """Whether the probe sends packets or runs the tests of services, and so only runs with --probe, --all and
+    --on."""
 
 
 class ProbeResults(NamedTuple):

@@ -222,8 +222,11 @@ def find_program(
     return Unknown(f"{paths[0]} is not executable", Missing.NOT_EXECUTABLE)
 
 
-def run_program(command: tuple[str, ...], limit: float) -> CommandResult | Unknown:
-    """Runs `command`, which begins with a path, for at most `limit` seconds.
+def run_program(
+    command: tuple[str, ...], limit: float, prepare: Callable[[], None] | None = None
+) -> CommandResult | Unknown:
+    """Runs `command`, which begins with a path, for at most `limit` seconds. The new process first calls
+    `prepare`.
 
     The output goes to files in memory with a maximum size. Files on disk would fail if the disk is full, a
     program may print endlessly, and reading a pipe would block as long as any child of the program keeps it
@@ -231,7 +234,7 @@ def run_program(command: tuple[str, ...], limit: float) -> CommandResult | Unkno
     name = os.path.basename(command[0])
     with _open_output_file() as out, _open_output_file() as err:
         try:
-            process = _start(command, out, err)
+            process = _start(command, out, err, prepare)
         except OSError as error:
             return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
         try:
@@ -268,7 +271,12 @@ def stream_output(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
                 _kill(process)
 
 
-def _start(command: tuple[str, ...], out: IO[bytes], err: IO[bytes]) -> subprocess.Popen[bytes]:
+def _start(
+    command: tuple[str, ...],
+    out: IO[bytes],
+    err: IO[bytes],
+    prepare: Callable[[], None] | None = None,
+) -> subprocess.Popen[bytes]:
     return subprocess.Popen(
         command,
         stdin=subprocess.DEVNULL,
@@ -277,6 +285,7 @@ def _start(command: tuple[str, ...], out: IO[bytes], err: IO[bytes]) -> subproce
         env=ENVIRONMENT,
         cwd="/",
         start_new_session=True,
+        preexec_fn=prepare,
     )
 
 

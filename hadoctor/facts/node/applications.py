@@ -1,10 +1,12 @@
-"""Facts about what the cluster runs: agents, DRBD, HANA, and the configurations of services."""
+"""Facts about what the cluster runs: agents, DRBD, HANA, and the configurations and needs of services."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared
+from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared, varying
 
 # The resource and fence agents that are installed on this node.
 
@@ -159,3 +161,200 @@ class ServiceConfigs(NamedTuple):
     """The configuration files from `hadoctor.model.pacemaker.services` that exist on this node."""
 
     files: tuple[ServiceConfig, ...] = ()
+
+
+# What resources need in order to start on a node, and whether a standby can take over.
+
+
+class NeedKind(Enum):
+    """The kinds of things that a resource needs. The earlier ones can explain the later ones."""
+
+    AGENT = "agent"
+    """The resource's own OCF agent or unit."""
+    UNIT = "unit"
+    PROGRAM = "program"
+    USER = "user"
+    GROUP = "group"
+    DEVICE = "device"
+    INTERFACE = "interface"
+    FILE = "file"
+    ADDRESS = "address"
+    PORT = "port"
+    TEST = "test"
+    """The service's own test of its configuration."""
+    REPLICA = "replica"
+    """Current data."""
+
+
+@varying
+class Need(NamedTuple):
+    """Something that a resource needs, and its state on one node."""
+
+    kind: NeedKind
+    name: str
+    """The path, name or number; for a test, its command."""
+    origin: str = ""
+    """What asks for it, such as a parameter or the line of a configuration."""
+    problem: str = ""
+    """What is wrong, as a predicate such as "is missing"; empty if nothing is."""
+    certain: bool = False
+    """Whether the problem prevents a start even if the active node has it, too."""
+    value: str = ""
+    """The ID of an account that owns shared files, the address of a port, or the shared folder that a file
+    is in."""
+    lines: tuple[str, ...] = ()
+    """The evidence for the problem."""
+    unknown: str = ""
+    """Why it could not be checked."""
+
+
+@varying
+class BoundPort(NamedTuple):
+    """A TCP port on which a process listens."""
+
+    address: str
+    port: int
+    process: str = ""
+
+    def blocks(self, address: str, port: str) -> bool:
+        """Returns whether another program can no longer bind this. `*` stands for both IP versions."""
+        pair = {address, self.address}
+        wildcard = "::" if all(":" in one for one in pair) else "0.0.0.0"
+        same_version = len({":" in one for one in pair}) == 1
+        overlaps = len(pair) == 1 or "*" in pair or (same_version and wildcard in pair)
+        return str(self.port) == port and overlaps
+
+
+@varying
+class Readiness(NamedTuple):
+    """The needs of each resource on a node. They are only checked with --probe, --all or --on."""
+
+    node: str = ""
+    """Pacemaker's name for the node."""
+    needs: Mapping[str, tuple[Need, ...]] = {}
+    """The needs by the ID of the primitive."""
+    ports: tuple[BoundPort, ...] = ()
+
+
+class StartObstacle(NamedTuple):
+    """A need that a node does not meet, or that could not be checked there."""
+
+    resource: str
+    node: str
+    need: Need
+    active: str = ""
+    """The node on which the resource runs without this problem; empty if there was no comparison."""
+
+
+def start_obstacles(
+    resource: str, target: Readiness, active: Readiness | None
+) -> Iterator[StartObstacle]:
+    """Yields what keeps a resource from starting on a node, the most basic first.
+
+    Unless a problem is certain, it only counts if the `active` node does not have it: the resource runs
+    there, so it cannot need what that node lacks."""
+    compared_needs = active.needs.get(resource) if active else None
+    known = {need[:2]: need for need in compared_needs or ()}
+    name = active.node if active and compared_needs is not None else ""
+    needs = [need for need in target.needs.get(resource, ()) if need.kind is not NeedKind.PORT]
+    passes = any(
+        need.kind is NeedKind.TEST and not (need.problem or need.unknown) for need in needs
+    )
+    obstacles = []
+    for need in needs:
+        other = known.get(need[:2], Need(need.kind, need.name))
+        differs = bool(name) and not (other.problem or other.unknown)
+        # What only this node's configuration names may just look like a path. A test that passes decides.
+        if passes and need.kind is NeedKind.FILE and need[:2] not in known:
+            differs = False
+        # The active node runs in spite of the same error.
+        certain = need.certain and not (other.unknown and other.lines == need.lines)
+        is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
+        if need.unknown or (need.problem and (certain or differs)):
+            obstacles.append(StartObstacle(resource, target.node, need, name * differs))
+        elif need.problem and need.kind is NeedKind.TEST:
+            why = (
+                f"it also fails on {name}"
+                if name
+                else "it fails, but was not compared with the active node"
+            )
+            obstacles.append(
+                StartObstacle(resource, target.node, need._replace(problem="", unknown=why))
+            )
+        elif is_account and need.value and other.value and need.value != other.value:
+            problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
+            obstacles.append(
+                StartObstacle(resource, target.node, need._replace(problem=problem), name)
+            )
+    for need in (need for need in compared_needs or () if need.kind is NeedKind.PORT):
+        # systemd listens on behalf of a service that it starts on demand.
+        users = (port for port in target.ports if port.process != "systemd")
+        if user := next((port for port in users if port.blocks(need.value, need.name)), None):
+            problem = f"is used by {user.process or 'another program'}"
+            obstacles.append(
+                StartObstacle(resource, target.node, need._replace(problem=problem), name)
+            )
+    # A parameter and a configuration may name the same file, also as a program.
+    unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
+    kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
+    yield from sorted(kept, key=lambda one: list(NeedKind).index(one.need.kind))
+
+
+class OutageCause(Enum):
+    """Why a resource would run nowhere after the loss of a node."""
+
+    CLUSTER = "cluster"
+    """The remaining nodes have no quorum, cannot fence, or are not all available."""
+    REPLICATION = "replication"
+    FAILURE = "failure"
+    """It has failed on the other nodes."""
+    LEFTOVER = "leftover"
+    """A move or ban has left a constraint."""
+    INTENDED = "intended"
+    """The configuration limits it to some nodes."""
+    OTHER = "other"
+
+
+class LostResource(NamedTuple):
+    resource: str
+    why: str
+    cause: OutageCause = OutageCause.OTHER
+
+
+class TakeoverTarget(NamedTuple):
+    """A node that would start or promote a primitive."""
+
+    resource: str
+    node: str
+    promotes: bool = False
+    """Whether it already runs there, and only needs to be promoted."""
+
+
+class Failover(NamedTuple):
+    """What happens when a node is lost, and whether the nodes that take over can do so."""
+
+    lost: str
+    targets: tuple[TakeoverTarget, ...] = ()
+    down: tuple[LostResource, ...] = ()
+    """The resources for which the scheduler finds no node."""
+    obstacles: tuple[StartObstacle, ...] = ()
+    """Why the targets would fail to start their resources, or would lose data."""
+    unchecked: tuple[str, ...] = ()
+    """What could not be checked, each with the reason."""
+
+    @property
+    def works(self) -> bool | None:
+        """Returns whether everything would run again; None if nothing speaks against that, but a part was
+        not checked."""
+        return False if self.down or self.obstacles else None if self.unchecked else True
+
+
+@varying
+class Takeovers(NamedTuple):
+    """The result of `scheduler.verdict.survive.check_takeovers`, as one node reports it."""
+
+    node: str = ""
+    """The node that reports it."""
+    failovers: tuple[Failover, ...] = ()
+    restarts: tuple[StartObstacle, ...] = ()
+    """Why resources would not start again on the nodes where they run or have failed."""

@@ -70,6 +70,19 @@ class ReplicaReports(NamedTuple):
     reports: tuple[ReplicaReport, ...] = ()
     errors: tuple[ReplicaReport, ...] = ()
     """For a broken replica on this node, the last error about replication in the service's log."""
+    node: str = ""
+    """The node that was asked."""
+
+    @staticmethod
+    def combined(answers: Collection[ReplicaReports]) -> ReplicaReports:
+        """Returns the answers of several nodes as one. A replica knows more about itself than its primary."""
+        ranked = sorted(
+            ((answer.node, report) for answer in answers for report in answer.reports),
+            key=lambda pair: (pair[1].state is not CopyState.UNKNOWN, pair[0] == pair[1].node),
+        )
+        best = {report[:2]: report for _, report in ranked}
+        errors = (error for answer in answers for error in answer.errors)
+        return ReplicaReports(tuple(best.values()), tuple(errors))
 
 
 class DataCopy(NamedTuple):

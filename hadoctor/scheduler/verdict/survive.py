@@ -7,16 +7,30 @@ settled."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 from itertools import combinations, islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.language import NOTATIONS
-from hadoctor.facts import Unknown
+from hadoctor.collect.probe.takeover import prerequisites
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.groups import pair_configurations
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.applications import (
+    Failover,
+    LostResource,
+    Need,
+    NeedKind,
+    OutageCause,
+    Readiness,
+    StartObstacle,
+    Takeovers,
+    TakeoverTarget,
+    start_obstacles,
+)
+from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
+from hadoctor.facts.node.replication import DataCopy, Replications
 from hadoctor.facts.reasons import Question, Reasons
 from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.model.cib.load import (
@@ -32,7 +46,12 @@ from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.node_names import corosync_names
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
+from hadoctor.model.pacemaker.placement import (
+    attribute_readers,
+    make_exclusion_test,
+    ping_resources,
+)
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.moves import (
     DownResource,
     StoppedResources,
@@ -43,7 +62,7 @@ from hadoctor.scheduler.moves import (
     guest_node_name,
     state_after_loss,
 )
-from hadoctor.scheduler.preview import Situation, settle
+from hadoctor.scheduler.preview import Situation, has_status, settle
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import InitialCib, build_initial_cib, without_monitors
 from hadoctor.scheduler.transition import Transition
@@ -98,7 +117,7 @@ def simulate_losses(
     slow_colocation = find_slow_colocation(pacemaker)
     try:
         with Scheduler(min(limit, SHORT_TIMEOUT) if slow_colocation else limit, on) as scheduler:
-            return _LossSimulator(configuration, scheduler, initial).verdict()
+            return _LossSimulator(configuration, scheduler, initial.nodes).verdict(initial)
     except SchedulerError as error:
         if slow_colocation and isinstance(error, TooSlowError):
             return Verdict(
@@ -111,43 +130,47 @@ class _LossSimulator:
     """Runs the simulations for one configuration."""
 
     def __init__(
-        self, configuration: Configuration, scheduler: Scheduler, initial: InitialCib
+        self, configuration: Configuration, scheduler: Scheduler, nodes: tuple[str, ...]
     ) -> None:
         self.configuration = configuration
         self.pacemaker = configuration.pacemaker
         self.corosync = configuration.corosync
         self.scheduler = scheduler
-        self.initial = initial
+        self.nodes = nodes
+        self.absent: Sequence[str] = ()
+        """The nodes that are offline from the start."""
+        self.is_explained: Callable[[str, str], bool] = lambda resource, lost: False
+        """Tells whether the reason why a resource is down after the loss of a node needs no search."""
         self.is_large = len(self.pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
-        self.running = [(id_, node) for id_, node in configuration.running if node in initial.nodes]
-        self.fencing = FencingPredictor(self.pacemaker, initial.nodes)
+        self.running = [(id_, node) for id_, node in configuration.running if node in nodes]
+        self.fencing = FencingPredictor(self.pacemaker, nodes)
         self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
 
-    def verdict(self) -> Verdict:
+    def verdict(self, initial: InitialCib) -> Verdict:
         version = self.scheduler.version()
-        before = self._start_cluster(version)
+        before = self._start_cluster(initial, version)
         never_running = self._never_running(before)
         # If nothing runs, nothing can be lost.
-        nodes = self.initial.nodes if self._count_running(before.state) else ()
+        nodes = self.nodes if self._count_running(before.state) else ()
         if self.is_large:
             losses = self.scheduler.in_parallel(
-                lambda node: self._simulate_loss(node, before), nodes
+                lambda node: self.simulate_loss(node, before), nodes
             )
         else:
-            losses = [self._simulate_loss(node, before) for node in nodes]
+            losses = [self.simulate_loss(node, before) for node in nodes]
         return Verdict(
             self.configuration.path,
             f"{CRM_SIMULATE} {version}".strip(),
-            nodes=self.initial.nodes,
+            nodes=self.nodes,
             never=never_running,
             losses=tuple(losses),
-            assumed=tuple(self._assumptions(before)),
+            assumed=tuple(self._assumptions(initial, before)),
             placement=self._placement(before.state),
         )
 
     # The state with all nodes online
 
-    def _start_cluster(self, version: str) -> Transition:
+    def _start_cluster(self, initial: InitialCib, version: str) -> Transition:
         """Returns the settled cluster with all nodes online.
 
         It tries each schema in turn: if the text names none, the newest one may be too new for the
@@ -160,7 +183,7 @@ class _LossSimulator:
             if series and schema in SCHEMA_NAMES and first_release_with_schema(schema)[:2] > series:
                 continue
             try:
-                return self._settle(self.initial.cib(schema), *started)
+                return self._settle(initial.cib(schema), *started)
             except TooSlowError:
                 raise
             except SchedulerError as error:
@@ -194,7 +217,13 @@ class _LossSimulator:
             # The search for reasons gets only a quarter of the remaining time, as simulating the other
             # losses matters more.
             scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
-            return find_reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
+            open_questions = [one for one in questions if not self.is_explained(one.resource, lost)]
+            situation = Situation(self.pacemaker, after.cib)
+            return (
+                find_reasons(scheduler, situation, open_questions, lost)
+                if open_questions
+                else Reasons()
+            )
 
         return explain_stopped(down_resources, after.state, self.pacemaker, search, cause)
 
@@ -216,8 +245,8 @@ class _LossSimulator:
 
     # The loss of a node
 
-    def _simulate_loss(self, node: str, before: Transition) -> Loss:
-        quorum = quorum_after_loss(node, len(self.initial.nodes), self.corosync)
+    def simulate_loss(self, node: str, before: Transition) -> Loss:
+        quorum = quorum_after_loss(node, len(self.nodes), self.corosync, self.absent)
         notes: list[str] = []
         why_unfenced = (
             self.fencing.why_not(node)
@@ -225,7 +254,7 @@ class _LossSimulator:
             else ""
         )
         try:
-            if why_unfenced or len(self.initial.nodes) == 1:
+            if why_unfenced or len(self.nodes) == 1:
                 # No node is left, or the others wait for the fencing forever. Nothing is recovered, so the
                 # scheduler is not asked.
                 state = state_after_loss(before.state, node, self.pacemaker)
@@ -235,11 +264,11 @@ class _LossSimulator:
                 after = self._settle(before.cib, f"--node-fail={node}", options=options)
         except SchedulerError as error:
             return Loss(node, unchecked=str(error))
-        cause = "no node is left" if len(self.initial.nodes) == 1 else ""
+        cause = "no node is left" if len(self.nodes) == 1 else ""
         if why_unfenced:
             cause = f"{node} cannot be fenced ({why_unfenced}), so it may still be running"
             notes.append(cause)
-        elif not quorum.quorate and len(self.initial.nodes) > 1:
+        elif not quorum.quorate and len(self.nodes) > 1:
             policy = self._no_quorum_policy()
             no_quorum = (
                 f"the remaining nodes have no quorum ({quorum.votes}; no-quorum-policy={policy})"
@@ -271,11 +300,11 @@ class _LossSimulator:
         setting = self.pacemaker.property("no-quorum-policy")
         return (setting.value or "stop") if setting is not None else "stop"
 
-    def _assumptions(self, before: Transition) -> Iterator[str]:
-        assumption = quorum_assumption(len(self.initial.nodes), self.corosync)
+    def _assumptions(self, initial: InitialCib, before: Transition) -> Iterator[str]:
+        assumption = quorum_assumption(len(self.nodes), self.corosync)
         if assumption:
             yield assumption
-        if not self.fencing.on and len(self.initial.nodes) > 1:
+        if not self.fencing.on and len(self.nodes) > 1:
             yield (
                 "a lost node is really down: without fencing that is uncertain,"
                 " and its resources may run twice"
@@ -284,7 +313,7 @@ class _LossSimulator:
             yield "SBD runs on every node"
         if self.running:
             yield "resources other than clones begin where they run now"
-        yield from self.initial.assumed
+        yield from initial.assumed
         if not before.finished:
             yield (
                 "an initial state that never settles:"
@@ -365,21 +394,25 @@ def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:
     return None
 
 
-def quorum_after_loss(lost: str, nodes: int, corosync: Corosync | None) -> RemainingQuorum:
+def quorum_after_loss(
+    lost: str, nodes: int, corosync: Corosync | None, absent: Sequence[str] = ()
+) -> RemainingQuorum:
     """Returns whether the other nodes have quorum after the loss of a node.
 
     `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
-    them."""
+    them. `absent` are the nodes that were already offline."""
     if corosync is None or not corosync.votes.counted:
         return RemainingQuorum(nodes > 1)
-    node = corosync_names(corosync)[0].get(lost.lower())
+    gone = [corosync_names(corosync)[0].get(name.lower()) for name in (lost, *absent)]
     total = corosync.votes.node_votes if corosync.nodes else nodes
-    count = count_votes(corosync, total - (1 if node is None else node.votes), device=True)
+    count = count_votes(
+        corosync, total - sum(node.votes if node else 1 for node in gone), device=True
+    )
     # A tie breaker whose id is unknown is assumed to be among the remaining nodes. `count_votes` also
     # reports a tie for the smaller half of an odd number of votes, but only an exact half counts here.
     ids = {
         UNKNOWN_ID,
-        *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other is not node),
+        *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other not in gone),
     }
     if count.votes >= count.needed or (count.expected % 2 == 0 and count.tie_breaker in ids):
         return RemainingQuorum(True)
@@ -475,3 +508,161 @@ def _candidate_schemas(file: PacemakerFile) -> tuple[str, ...]:
         return (named,)
     # A configuration for one release may be simulated by another.
     return tuple(dict.fromkeys([newest_schema(file.targets.pacemaker), *SHIPPED_SCHEMAS]))
+
+
+# What happens when a node of a running cluster is lost, and whether the others can take over.
+
+
+def check_takeovers(
+    scheduler: Scheduler,
+    facts: Facts,
+    readiness: Mapping[str, Readiness],
+    lost: Sequence[str] | None = None,
+) -> Takeovers | Unknown:
+    """Asks the scheduler about the loss of each node in `lost`, by default of every member that is online,
+    and checks the nodes that would take over. It starts from the present status, and changes nothing.
+
+    `facts` are those of any member. `readiness` has what the probes have found, by Pacemaker's name of the
+    node."""
+    pacemaker, file, cluster = (
+        facts.get(Pacemaker),
+        facts.get(PacemakerFile),
+        facts.get(ClusterState),
+    )
+    replications, corosync = facts.get(Replications), facts.get(Corosync)
+    if not (
+        isinstance(pacemaker, Pacemaker)
+        and isinstance(file, PacemakerFile)
+        and isinstance(cluster, ClusterState)
+        and isinstance(replications, Replications)
+        and has_status(file)
+    ):
+        return Unknown("needs the status of a running cluster", Missing.NOT_RUNNING)
+    members = [node for node in cluster.nodes if node.type == "member"]
+    conf = corosync if isinstance(corosync, Corosync) else None
+    simulator = _LossSimulator(
+        Configuration("", pacemaker, conf, file.cib, ()),
+        scheduler,
+        tuple(node.name for node in members),
+    )
+    simulator.absent = [node.name for node in members if not node.online]
+    checker = _TakeoverChecker(simulator, cluster, replications, readiness)
+    simulator.is_explained = lambda resource, node: (
+        checker.cause(resource, node) is not OutageCause.OTHER
+    )
+    before = Transition(cluster, file.source.data.lstrip(), (), frozenset(), finished=True)
+    nodes = [node.name for node in members if node.online] if lost is None else lost
+    failovers = scheduler.in_parallel(lambda node: checker.failover(node, before), nodes)
+    return Takeovers("", tuple(failovers), tuple(checker.restarts()))
+
+
+class _TakeoverChecker:
+    """Compares the scheduler's plans with what the nodes have."""
+
+    def __init__(
+        self,
+        simulator: _LossSimulator,
+        cluster: ClusterState,
+        replications: Replications,
+        readiness: Mapping[str, Readiness],
+    ) -> None:
+        self.simulator, self.pacemaker, self.cluster = simulator, simulator.pacemaker, cluster
+        self.replications, self.readiness = replications.by_id, readiness
+        self.now = active_nodes(cluster, self.pacemaker)
+
+    def failover(self, lost: str, before: Transition) -> Failover:
+        cluster = self.cluster
+        if cluster.at_work or cluster.maintenance or not (cluster.dc and cluster.quorate):
+            return Failover(
+                lost, unchecked=("the cluster is busy, in maintenance or without quorum",)
+            )
+        loss = self.simulator.simulate_loss(lost, before)
+        if loss.unchecked:
+            return Failover(lost, unchecked=(loss.unchecked,))
+        targets, down, obstacles, unchecked = [*self._targets(loss)], [], [], []
+        for name, why in loss.down:
+            cause = OutageCause.CLUSTER if loss.notes else self.cause(name, lost)
+            if cause is OutageCause.REPLICATION and self._agent_decides(name, lost):
+                unchecked.append(
+                    f"'{name}': the agent only chooses a new primary once the old one is lost"
+                )
+            else:
+                down.append(LostResource(name, why, cause))
+        for resource, node, promotes in targets:
+            if promotes:
+                if why := self.replications[resource].objection(node):
+                    need = Need(NeedKind.REPLICA, resource, problem=why)
+                    obstacles.append(StartObstacle(resource, node, need))
+            elif node not in self.readiness or resource not in self.readiness[node].needs:
+                unchecked.append(f"'{resource}' would move to {node}, which was not examined")
+            else:
+                for obstacle in self._obstacles(resource, node):
+                    if obstacle.need.unknown:
+                        unchecked.append(
+                            f"the test of '{resource}' on {node}: {obstacle.need.unknown}"
+                        )
+                    else:
+                        obstacles.append(obstacle)
+        return Failover(lost, tuple(targets), tuple(down), tuple(obstacles), tuple(unchecked))
+
+    def _targets(self, loss: Loss) -> Iterator[TakeoverTarget]:
+        for resource, nodes, promoted in loss.placement:
+            before, configured = self.now[resource], self.pacemaker.resources[resource]
+            if before.nodes and not configured.is_fencing and configured.top.kind != "bundle":
+                for node in nodes:
+                    if node not in before.nodes or node in {*promoted} - {*before.promoted}:
+                        yield TakeoverTarget(resource, node, node in before.nodes)
+
+    def _obstacles(self, resource: str, node: str) -> Iterator[StartObstacle]:
+        running = self.now[resource].nodes if resource in self.now else ()
+        # A node on which it runs is its own proof that only certain problems matter.
+        active = (self.readiness.get(name) for name in running if node not in running)
+        return start_obstacles(resource, self.readiness[node], next(filter(None, active), None))
+
+    def restarts(self) -> Iterator[StartObstacle]:
+        for instances in by_resource(self.cluster):
+            failed = (failure.node for failure in instances.failures if failure.task == "start")
+            for node in {*instances.nodes, *failed} & self.readiness.keys():
+                yield from (one for one in self._obstacles(instances.id, node) if one.need.problem)
+
+    def _needed(self, name: str) -> list[Resource]:
+        primitives = self.pacemaker.resources[name].primitives()
+        return [
+            other for primitive in primitives for other in prerequisites(self.pacemaker, primitive)
+        ]
+
+    def _replicas(self, name: str, lost: str) -> Iterator[list[DataCopy]]:
+        """Yields the replicas of each resource that `name` needs, and whose only primary is lost."""
+        for resource in self._needed(name):
+            replication = self.replications.get(resource.id)
+            if replication and replication.primaries == [lost] and replication.replicas:
+                yield replication.replicas
+
+    def _agent_decides(self, name: str, lost: str) -> bool:
+        """Returns whether a replica has no score, but may get one. Some agents hold an election."""
+        return all(
+            any(copy.is_current or not copy.objection for copy in replicas)
+            for replicas in self._replicas(name, lost)
+        )
+
+    def cause(self, name: str, lost: str) -> OutageCause:
+        """Returns the kind of reason that would keep a resource down after the loss of a node."""
+        cluster, needed = self.cluster, self._needed(name)
+        ids = {owner.id for resource in needed for owner in resource.lineage}
+        others = [node for node in cluster.nodes if node.name != lost and node.type == "member"]
+        if any(not node.steady or node.standby or node.maintenance for node in others):
+            return OutageCause.CLUSTER
+        if any(all((copy.score or 0) <= 0 for copy in some) for some in self._replicas(name, lost)):
+            return OutageCause.REPLICATION
+        failed = [failure.resource for failure in (*cluster.failures, *cluster.unfit)]
+        failed += (count.resource for count in cluster.fail_counts)
+        if not ids.isdisjoint(map(without_instance_number, failed)):
+            return OutageCause.FAILURE
+        if any(
+            location.id.startswith("cli-") and location.element.get("rsc") in ids
+            for location in self.pacemaker.locations
+        ):
+            return OutageCause.LEFTOVER
+        tests = [make_exclusion_test(self.pacemaker, {node.name.lower()}) for node in others]
+        is_limited = all(any(map(is_excluded, needed)) for is_excluded in tests)
+        return OutageCause.INTENDED if is_limited else OutageCause.OTHER

@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from hadoctor.collect.probe.file_history import diff_with_copy, stored_cibs
+from hadoctor.collect.probe.isolation import TAKEOVER_TASKS, ConfigTest
 from hadoctor.collect.probe.packets import send
 from hadoctor.collect.probe.service_tasks import SERVICE_TASKS, read_failed_actions
 from hadoctor.collect.probe.system import (
@@ -109,7 +110,7 @@ class Node:
     def task(self, name: str, arguments: list[Any]) -> Any:
         """Runs one of `TASKS` by its name, and masks the secrets in its result."""
         tasks: dict[str, Callable[..., Any]] = {
-            task.__name__: task for task in (*TASKS, *SERVICE_TASKS)
+            task.__name__: task for task in (*TASKS, *SERVICE_TASKS, *TAKEOVER_TASKS)
         }
         with self._running():
             result = tasks[name](self.system, *arguments)
@@ -128,6 +129,8 @@ class Node:
                 )
                 for log in result
             ]
+        if isinstance(result, ConfigTest):
+            return result._replace(errors=tuple(map(self._masks.line, result.errors)))
         if isinstance(result, OldLogs):
             scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in result.scans)
             return result._replace(scans=tuple(scans))

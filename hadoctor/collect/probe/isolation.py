@@ -1,0 +1,520 @@
+"""Tasks that find out whether a service could start on a node, without starting it. They run on the node
+itself, like those in `tasks`, and so also under Python 3.6.
+
+Each takes `hidden`: the folders that must not be touched. The cluster mounts them on one node only, or they
+are on a network file system, where any access can hang."""
+
+from __future__ import annotations
+
+import glob
+import grp
+import os
+import pwd
+import re
+import signal
+import stat
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Any, NamedTuple
+
+from hadoctor.collect.probe.system import run_program
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Missing, Unknown
+from hadoctor.util.secrets import mask_secrets
+
+# Paths and accounts.
+
+MISSING, HIDDEN, FILE, FOLDER, OTHER = "missing", "hidden", "file", "folder", "other"
+LINKS_MAX = 40
+
+
+class PathState(NamedTuple):
+    """What is at a path, after following all links."""
+
+    kind: str
+    access: str = ""
+    """The letters of "rwx" that the given user has."""
+    detail: str = ""
+    """The owner and mode of the file, or of the folder that keeps the user out."""
+    is_empty: bool = False
+    is_trusted: bool = False
+    """Whether only root can change it, or any folder that leads to it."""
+    real: str = ""
+
+
+def is_below(path: str, folders: Sequence[str]) -> bool:
+    return any(f"{path}/".startswith(folder.rstrip("/") + "/") for folder in folders)
+
+
+def inspect_paths(world: World, paths: list[Any], hidden: list[str]) -> tuple[PathState, ...]:
+    """Returns the state of each path, which is given together with a user, or an empty string for root."""
+    return tuple(_inspect_path(path, user, hidden) for path, user in paths)
+
+
+def _inspect_path(path: str, user: str, hidden: Sequence[str]) -> PathState:
+    """Follows a path one name at a time, as a link may lead into a hidden folder."""
+    ids = _account(user)
+    todo, current, links = path.split("/")[::-1], "/", 0
+    info, barrier, is_trusted = os.stat("/"), "", True
+    while todo:
+        name = todo.pop()
+        following = os.path.normpath(os.path.join(current, name))
+        if following == current:
+            continue
+        if is_below(following, hidden):
+            return PathState(HIDDEN, real=following)
+        if not barrier and "x" not in _access(current, info, ids):
+            barrier = _describe(current, info)
+        try:
+            entry = os.lstat(following)
+            target = os.readlink(following) if stat.S_ISLNK(entry.st_mode) else ""
+        except PermissionError:
+            return PathState(HIDDEN, real=following)
+        except (OSError, ValueError):
+            return PathState(MISSING)
+        links += bool(target)
+        if links > LINKS_MAX:
+            return PathState(MISSING)
+        if target:
+            todo += target.split("/")[::-1]
+            current, info = ("/", os.stat("/")) if target.startswith("/") else (current, info)
+        else:
+            current, info = following, entry
+            is_trusted = is_trusted and info.st_uid == 0 and not info.st_mode & 0o002
+            is_trusted = is_trusted and (info.st_gid == 0 or not info.st_mode & 0o020)
+    kind = FILE if stat.S_ISREG(info.st_mode) else FOLDER if stat.S_ISDIR(info.st_mode) else OTHER
+    return PathState(
+        kind,
+        "" if barrier else _access(current, info, ids),
+        barrier or _describe(current, info),
+        kind == FILE and not info.st_size,
+        is_trusted,
+        current,
+    )
+
+
+def _account(user: str) -> tuple[int, list[int]]:
+    """Returns the ID of a user with those of its groups, the main one first. An unknown user counts as
+    root."""
+    try:
+        entry = pwd.getpwnam(user or "root")
+    except (KeyError, ValueError):
+        return 0, [0]
+    return entry.pw_uid, [entry.pw_gid, *os.getgrouplist(entry.pw_name, entry.pw_gid)]
+
+
+def _access(path: str, info: os.stat_result, ids: tuple[int, list[int]]) -> str:
+    uid, groups = ids
+    if uid == 0:
+        return "rwx" if info.st_mode & 0o111 or stat.S_ISDIR(info.st_mode) else "rw"
+    with suppress(OSError):
+        # An access control list may allow more than the mode shows.
+        os.getxattr(path, "system.posix_acl_access")
+        return "rwx"
+    bits = info.st_mode >> (6 if info.st_uid == uid else 3 if info.st_gid in groups else 0)
+    return "".join(letter for letter, bit in (("r", 4), ("w", 2), ("x", 1)) if bits & bit)
+
+
+def _describe(path: str, info: os.stat_result) -> str:
+    owner, group = str(info.st_uid), str(info.st_gid)
+    with suppress(KeyError):
+        owner = pwd.getpwuid(info.st_uid).pw_name
+    with suppress(KeyError):
+        group = grp.getgrgid(info.st_gid).gr_name
+    return f"{path} has the owner {owner}:{group} and the mode {stat.S_IMODE(info.st_mode):o}"
+
+
+def account_ids(world: World, users: list[str], groups: list[str]) -> tuple[dict[str, int], ...]:
+    """Returns the IDs of those users that exist, and the IDs of those groups."""
+    ids: tuple[dict[str, int], ...] = ({}, {})
+    for name in users:
+        with suppress(KeyError, ValueError):
+            ids[0][name] = pwd.getpwnam(name).pw_uid
+    for name in groups:
+        with suppress(KeyError, ValueError):
+            ids[1][name] = grp.getgrnam(name).gr_gid
+    return ids
+
+
+# What a configuration names. The services have different formats, but all begin a line with a keyword.
+
+CONFIG_BYTES, CONFIG_FILES_MAX, SETTINGS_MAX = 1024 * 1024, 200, 400
+_INCLUDE = re.compile(r"!?include(?:optional|_?dir|_if_exists)?")
+_WITHOUT_FILE = re.compile(
+    r"(?!.*file).*(?:pass|secret|auth|token)|<|acl|http-|option|use_|redirect|rewrite|re(?:turn|q|sp)"
+    r"|.*(?:location|proxy|uri|url|header|format|command|icon|_page|try_files)"
+)
+"""Matches the keywords of lines whose values are secrets, or only look like paths."""
+_PATH = re.compile(
+    r"""(?:([\w-]+)[\s=]+)?(?<![^\s="'])["']?((?:/[\w.@+-]+){2,20})/?(?=$|[\s"';,])"""
+)
+_ACCOUNT = re.compile(r"[a-z_][\w.-]{0,31}")
+_ADDRESS = re.compile(r"(\d{1,3}(?:\.\d{1,3}){3})(?::\d+)?")
+
+
+class ConfigSetting(NamedTuple):
+    """A path, an account or an address in the configuration or the unit of a service."""
+
+    keyword: str
+    """The word before the value, in lower case."""
+    value: str
+    place: str
+    """The file and the number of the line."""
+
+
+def read_settings(
+    world: World, configs: list[str], hidden: list[str]
+) -> tuple[tuple[ConfigSetting, ...], ...]:
+    """Returns the settings in each configuration and in the files that it includes. No other part of a line
+    leaves the node. The last setting, `changed`, is the time of the latest change to these files."""
+    return tuple(tuple(_settings(world, config, hidden))[:SETTINGS_MAX] for config in configs)
+
+
+def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[ConfigSetting]:
+    files = [config]
+    for path in files:
+        is_file = _inspect_path(path, "", hidden).kind == FILE
+        data = world.read(path, CONFIG_BYTES) if is_file else b""
+        if isinstance(data, Unknown) or b"\0" in data:
+            continue
+        section = ""
+        for number, text in enumerate(data.decode("utf-8", "replace").split("\n"), 1):
+            line, place = text[:1000].partition("#")[0].strip(), f"{path}:{number}"
+            first, value, *_ = (word.strip("\"';") for word in [*re.split(r"[\s=]+", line), ""])
+            keyword = first.lower()
+            if _INCLUDE.fullmatch(keyword):
+                target = os.path.join(os.path.dirname(config), value)
+                included = [name for name in _included(target, hidden) if name not in files]
+                files += included[: CONFIG_FILES_MAX - len(files)]
+                if keyword == "include" and _PATH.fullmatch(target):
+                    yield ConfigSetting(keyword, target, place)
+            elif keyword in ("user", "group") and _ACCOUNT.fullmatch(value):
+                # The user of a client, or of a list of users, is no account of the node.
+                if (
+                    not re.search(r"password|^user \S+ (?:on|off)\b", line)
+                    and section != "[client]"
+                ):
+                    yield ConfigSetting(keyword, value, place)
+            elif keyword.startswith("["):
+                section = keyword
+            elif keyword and keyword[0] != ";" and not _WITHOUT_FILE.match(keyword):
+                address = _ADDRESS.fullmatch(value)
+                if (
+                    address
+                    and keyword in ("bind", "bind-address", "listen")
+                    and "transp" not in line
+                ):
+                    yield ConfigSetting("address", address.group(1), place)
+                yield from _path_settings(keyword, line, place)
+    existing = [path for path in files if _inspect_path(path, "", hidden).kind == FILE]
+    # A folder changes when a file is removed from it.
+    places = (*existing, *map(os.path.dirname, existing))
+    changed = max((os.stat(path).st_ctime for path in places), default=0)
+    yield ConfigSetting("changed", str(int(changed)), config)
+
+
+def _path_settings(keyword: str, line: str, place: str) -> Iterator[ConfigSetting]:
+    for before, path in _PATH.findall(line):
+        if not _WITHOUT_FILE.match(before.lower()):
+            yield ConfigSetting(before.lower() or keyword, path, place)
+
+
+def _included(pattern: str, hidden: Sequence[str]) -> list[str]:
+    """Returns the files that an include means: those that match a pattern, or those in a folder."""
+    folder, name = os.path.split(pattern)
+    if _inspect_path(folder, "", hidden).kind != FOLDER:
+        return []
+    if name and _inspect_path(pattern, "", hidden).kind != FOLDER:
+        return sorted(glob.glob(f"{glob.escape(folder)}/{name}")) if "*" in name else [pattern]
+    return sorted(glob.glob(f"{glob.escape(pattern)}/*.c*nf"))
+
+
+# What a unit names. Its command lines can have secrets, so only the paths leave the node.
+
+UNIT_PROPERTIES = (
+    "LoadState,MainPID,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"
+    ",ExecStartPre,ExecStart,EnvironmentFiles,Requires,Requisite,BindsTo,FragmentPath,DropInPaths"
+)
+REQUIRED_BY_UNIT = ("program", "environmentfile", "workingdirectory")
+"""The keywords of the paths without which systemd does not start a unit."""
+_COMMAND = re.compile(r"\{ path=(\S+) ; argv\[\]=\S+(.*?) ; ignore_errors=no")
+_CONDITION = re.compile(r"(?m)^(?:Condition|Assert)(?:PathExists|PathIsDirectory|File\w+)=(/\S+)$")
+
+
+def read_units(world: World, units: list[str]) -> dict[str, tuple[ConfigSetting, ...]]:
+    """Returns the settings of each unit. They begin with its `loadstate`, and end with those of the
+    services that it requires. Without systemd, the result is empty."""
+    shown = _show_units(world, units)
+    required = {
+        unit: [
+            name
+            for key, names in properties
+            if key in ("Requires", "Requisite", "BindsTo")
+            for name in names.split()
+            if name.endswith((".service", ".socket"))
+        ]
+        for unit, properties in shown.items()
+    }
+    others = _show_units(world, sorted({name for names in required.values() for name in names}))
+    return {
+        unit: (
+            *_unit_settings(world, unit, properties),
+            *(
+                ConfigSetting("loadstate", dict(others[name]).get("LoadState", ""), name)
+                for name in required[unit]
+                if name in others
+            ),
+        )
+        for unit, properties in shown.items()
+    }
+
+
+def _show_units(world: World, units: list[str]) -> dict[str, list[tuple[str, str]]]:
+    """Returns the properties of units as pairs, as a unit can have several commands."""
+    names = [unit for unit in units if re.fullmatch(r"[\w:.\\-]+(?:@[\w:.\\-]+)?", unit)]
+    if not names or not os.path.isdir("/run/systemd/system"):
+        return {}
+    result = world.run(
+        "systemctl", "show", "--no-pager", f"--property={UNIT_PROPERTIES}", "--", *names
+    )
+    blocks = [] if isinstance(result, Unknown) else result.out.strip().split("\n\n")
+    pairs = [re.findall(r"(?m)^(\w+)=(.*)", block) for block in blocks]
+    return {name: pairs[number] for number, name in enumerate(names) if len(pairs) == len(names)}
+
+
+def _unit_settings(
+    world: World, unit: str, properties: list[tuple[str, str]]
+) -> Iterator[ConfigSetting]:
+    known = dict(properties)
+    yield ConfigSetting("loadstate", known.get("LoadState", ""), unit)
+    if known.get("MainPID", "0") != "0":
+        yield ConfigSetting("mainpid", known["MainPID"], unit)
+    if known.get("RootDirectory") or known.get("RootImage"):
+        return
+    created = [f"/var/lib/{name}" for name in known.get("StateDirectory", "").split()]
+    for key, value in properties:
+        place, command, found = f"{key} of {unit}", _COMMAND.match(value), []
+        if key in ("User", "Group") and _ACCOUNT.fullmatch(value):
+            found = [ConfigSetting(key.lower(), value, place)] * (known.get("DynamicUser") != "yes")
+        elif key == "WorkingDirectory" and value.startswith("/"):
+            found = [ConfigSetting("workingdirectory", value, place)]
+        elif key == "EnvironmentFiles" and value.endswith("=no)") and "*" not in value:
+            found = [ConfigSetting("environmentfile", value.rpartition(" ")[0], place)]
+        elif command:
+            # What ExecStartPre names may be what it creates.
+            arguments = command.group(2) if key == "ExecStart" else ""
+            found = [ConfigSetting("program", command.group(1), place)]
+            found += _path_settings("argument", arguments, place)
+        elif key in ("FragmentPath", "DropInPaths"):
+            texts = (world.read(path, CONFIG_BYTES) for path in value.split())
+            text = b"\n".join(data for data in texts if isinstance(data, bytes))
+            paths = filter(_PATH.fullmatch, _CONDITION.findall(text.decode("utf-8", "replace")))
+            found = [ConfigSetting("condition", path, f"a condition of {unit}") for path in paths]
+        yield from (setting for setting in found if not is_below(setting.value, created))
+
+
+# Runs a service's test of its configuration in a sandbox. Such tests are not read-only: `nginx -t` creates
+# files and binds ports, and a configuration can load modules.
+#
+# The sandbox has its own mounts, network, processes and IPC. Its files are overlays whose changes stay in
+# memory. Overlays also cut off the node's unix sockets. Root has no capability there to undo any of this.
+
+TEST_TIMEOUT = 5
+SYSTEM_MOUNTS = "/ /etc /opt /run /srv /usr /usr/local /var /var/cache /var/lib".split()
+"""The only mounts that the sandbox has. It must not keep a disk busy that the cluster may want to move."""
+_DEVICES = ("null", "zero", "random", "urandom")
+_SCRATCH = "/sys"
+"""The folder that is covered while the sandbox is built. Every Linux has it, and the sandbox does not."""
+_NO_SANDBOX = 125
+_SANDBOX_FAILED = "hadoctor's sandbox: "
+# From linux/sched.h, linux/mount.h, linux/prctl.h and linux/capability.h.
+_NAMESPACES = 0x00020000 | 0x04000000 | 0x08000000 | 0x20000000 | 0x40000000
+"""CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWIPC, CLONE_NEWPID and CLONE_NEWNET."""
+_READ_ONLY, _NO_SETUID, _NO_DEVICES, _REMOUNT, _BIND = 1, 2, 4, 32, 4096
+_ALL_SLAVE, _DETACH = 16384 | (1 << 19), 2
+_DROP_CAPABILITY, _NO_NEW_PRIVILEGES = 24, 38
+_KEPT_CAPABILITIES = (0, 1, 3, 6, 7, 10)
+"""CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_SETGID, CAP_SETUID and CAP_NET_BIND_SERVICE."""
+_NOISE = re.compile(r"(?i)\b(?:notice|note|warn|warning)\b *[\]:]|AH0055[78]|^\*\*\* FATAL")
+ERROR_LINES_MAX = 4
+
+
+class ConfigTest(NamedTuple):
+    """The result of a service's own test."""
+
+    code: int
+    errors: tuple[str, ...] = ()
+    """The first error messages, with their secrets masked."""
+    absent: tuple[str, ...] = ()
+    """The node's mounts that the sandbox lacked."""
+
+
+def run_isolated(
+    world: World, command: list[str], user: str, hidden: list[str]
+) -> ConfigTest | Unknown:
+    """Runs a command in the sandbox, as a user or else as root. Without a sandbox, it does not run."""
+    if not world.root:
+        return Unknown("only root can create its sandbox", Missing.NO_PERMISSION)
+    if user and not account_ids(world, [user], [])[0]:
+        return Unknown(f"the user {user} does not exist", Missing.NOT_GIVEN)
+    table = world.read("/proc/self/mounts")
+    if isinstance(table, Unknown):
+        return table
+    try:
+        import ctypes
+
+        libc = ctypes.CDLL(None, use_errno=True)
+    except (ImportError, OSError):
+        return Unknown("there is no sandbox for it, as Python lacks ctypes", Missing.NOT_SUPPORTED)
+
+    def call(name: str, *arguments: Any) -> None:
+        words = [os.fsencode(word) if isinstance(word, str) else word for word in arguments]
+        if getattr(libc, name)(*words) < 0:
+            raise OSError(f"{name} failed: {os.strerror(ctypes.get_errno())}")
+
+    mounts = {line.split()[1] for line in table.decode("utf-8", "replace").splitlines()}
+    layers = [path for path in SYSTEM_MOUNTS if path in mounts and not is_below(path, hidden)]
+    absent = [*hidden, *sorted(mounts.difference(layers, ["/var/log"]))]
+    enter = partial(_enter_sandbox, call, layers, _log_folders(absent), _account(user))
+    result = run_program(tuple(command), TEST_TIMEOUT, enter)
+    if isinstance(result, Unknown):
+        # A slow test says nothing about the rest of the node.
+        return Unknown(result.why, Missing.NOT_SUPPORTED)
+    if result.code == _NO_SANDBOX and result.err.startswith(_SANDBOX_FAILED):
+        why = result.err[len(_SANDBOX_FAILED) :][:200]
+        return Unknown(f"there is no sandbox for it ({why})", Missing.NOT_SUPPORTED)
+    # Apache and Redis continue a message on the next lines. Of a line that Redis quotes, the keyword is kept.
+    output = re.sub(r":\n\s*", ": ", (result.err.strip() or result.out)[:20000])
+    output = re.sub(r"\n>>> '(\S*?)(?: .*)?'\n", r": '\1': ", output)
+    lines = [
+        line.strip() for line in output.splitlines() if line.strip() and not _NOISE.search(line)
+    ]
+    errors = tuple(_masked(world, line, hidden)[:400] for line in lines[:ERROR_LINES_MAX])
+    return ConfigTest(result.code, errors if result.code else (), tuple(absent))
+
+
+def _masked(world: World, error: str, hidden: Sequence[str]) -> str:
+    """Returns an error without secrets. If it is about a line that has one, any quotation may be a part of
+    that secret."""
+    place = re.search(r"(/[\w./+-]+)(?::|\" line )(\d{1,6})|line (\d{1,6}) of (/[\w./+-]+)", error)
+    if place:
+        path, number = place.group(1) or place.group(4), int(place.group(2) or place.group(3))
+        is_file = _inspect_path(path, "", hidden).kind == FILE
+        data = world.read(path, CONFIG_BYTES) if is_file else b""
+        lines = (
+            b"" if isinstance(data, Unknown) else b"".join(data.split(b"\n")[number - 1 : number])
+        )
+        line = lines.decode("utf-8", "replace")
+        if re.search(r"(?i)passw|secret|token|credential|auth", line):
+            keyword = re.escape(re.split(r"[\s=]+", line.strip())[0])
+            quotation = re.compile(r"""(["'])(.*?)\1""")
+            error = quotation.sub(
+                lambda quoted: (
+                    quoted.group() if re.match(f"/|{keyword}$", quoted.group(2)) else "'******'"
+                ),
+                error,
+            )
+    return mask_secrets(error.encode("utf-8", "replace")).decode("utf-8", "replace")
+
+
+def _log_folders(absent: Sequence[str]) -> list[tuple[str, os.stat_result]]:
+    """Returns the folders of /var/log. The sandbox has them without their files, as an overlay would copy
+    a whole log when a test opens it."""
+    folders = ["/var/log"]
+    for folder in folders:
+        with suppress(OSError):
+            folders += (
+                entry.path
+                for entry in os.scandir(folder)
+                if len(folders) < 500
+                and not is_below(entry.path, absent)
+                and entry.is_dir(follow_symlinks=False)
+            )
+    return [(folder, os.stat(folder)) for folder in folders if os.path.isdir(folder)]
+
+
+def _enter_sandbox(
+    call: Any,
+    layers: list[str],
+    logs: list[tuple[str, os.stat_result]],
+    ids: tuple[int, list[int]],
+) -> None:
+    """Moves a new process into a sandbox, right before it executes its program. Exits if any step fails."""
+    try:
+        call("unshare", _NAMESPACES)
+        # Mounts and unmounts of the node still arrive here, but none go back.
+        call("mount", None, "/", None, _ALL_SLAVE, None)
+        _continue_in_child()
+        _build_root(call, layers, logs)
+        for capability in range(64):
+            if capability not in _KEPT_CAPABILITIES:
+                # The kernel rejects the numbers that it does not have, which are above 36.
+                with suppress(*[OSError] * (capability > 36)):
+                    call("prctl", _DROP_CAPABILITY, capability, 0, 0, 0)
+        call("prctl", _NO_NEW_PRIVILEGES, 1, 0, 0, 0)
+        os.setgroups(ids[1])
+        os.setgid(ids[1][0])
+        os.setuid(ids[0])
+    except Exception as error:  # the program must not run without the sandbox
+        os.write(2, f"{_SANDBOX_FAILED}{error}".encode())
+        os._exit(_NO_SANDBOX)
+
+
+def _continue_in_child() -> None:
+    """Forks, as only a child is in the new namespace for processes. All of them end with that child.
+
+    The parent passes its exit code on, and enforces the time limit even if hadoctor is killed."""
+    child = os.fork()
+    if child:
+        os.closerange(3, 65536)
+        signal.set_wakeup_fd(-1)
+        signal.signal(signal.SIGALRM, lambda *_: os.kill(child, signal.SIGKILL))
+        signal.alarm(TEST_TIMEOUT + 1)
+        status = os.waitpid(child, 0)[1]
+        os._exit(os.WEXITSTATUS(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status))
+
+
+def _build_root(call: Any, layers: list[str], logs: list[tuple[str, os.stat_result]]) -> None:
+    """Builds the file system of the sandbox, makes it the root, and drops the node's own mounts."""
+    root, flags = f"{_SCRATCH}/root", _NO_SETUID | _NO_DEVICES
+    call("mount", "tmpfs", _SCRATCH, "tmpfs", flags, "size=64m,mode=755")
+    os.mkdir(root)
+    for number, layer in enumerate(layers):
+        upper, work = f"{_SCRATCH}/upper{number}", f"{_SCRATCH}/work{number}"
+        _copy_folder(upper, os.stat(layer))
+        os.mkdir(work)
+        options = f"lowerdir={layer},upperdir={upper},workdir={work}"
+        call("mount", "overlay", root + layer, "overlay", flags, options)
+    call("mount", "tmpfs", f"{root}/dev", "tmpfs", flags, "size=16m,mode=755")
+    for device in _DEVICES:
+        os.close(os.open(f"{root}/dev/{device}", os.O_CREAT))
+        call("mount", f"/dev/{device}", f"{root}/dev/{device}", None, _BIND, None)
+        # The device stays usable, but its owner and mode cannot be changed.
+        call("mount", None, f"{root}/dev/{device}", None, _REMOUNT | _BIND | _READ_ONLY, None)
+    call("mount", "proc", f"{root}/proc", "proc", flags, None)
+    os.chdir(root)
+    call("pivot_root", ".", ".")
+    call("umount2", ".", _DETACH)
+    os.chdir("/")
+    for number, stream in enumerate(("stdin", "stdout", "stderr")):
+        os.symlink(f"/proc/self/fd/{number}", f"/dev/{stream}")
+    for folder in ("/tmp", "/dev/shm", "/run/lock", *["/var/log"] * bool(logs)):
+        os.makedirs(folder, exist_ok=True)
+        call("mount", "tmpfs", folder, "tmpfs", flags, "size=16m")
+    for folder, info in logs:
+        _copy_folder(folder, info)
+    # The sandbox has no address, and a standby lacks the floating ones anyway.
+    for family in ("ipv4", "ipv6"):
+        with suppress(OSError), open(f"/proc/sys/net/{family}/ip_nonlocal_bind", "wb") as setting:
+            setting.write(b"1")
+    call("mount", None, "/proc", None, _REMOUNT | _BIND | _READ_ONLY | flags, None)
+
+
+def _copy_folder(path: str, original: os.stat_result) -> None:
+    os.makedirs(path, exist_ok=True)
+    os.chown(path, original.st_uid, original.st_gid)
+    os.chmod(path, stat.S_IMODE(original.st_mode))
+
+
+TAKEOVER_TASKS = (inspect_paths, account_ids, read_settings, read_units, run_isolated)

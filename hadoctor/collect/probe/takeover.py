@@ -1,0 +1,557 @@
+"""Finds what each resource needs in order to start on this node, and whether it is there.
+
+Every node lists the needs of all resources. `facts.node.applications.start_obstacles` then compares a
+standby with the active node, so that a wrong guess about a need raises no alarm."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, NamedTuple, TypeVar
+
+from hadoctor.collect.probe import isolation
+from hadoctor.collect.probe.applications import OCF_FOLDER, LocalCluster, local_cluster
+from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.isolation import ConfigSetting, ConfigTest, PathState, is_below
+from hadoctor.collect.probe.query import run_checked
+from hadoctor.collect.probe.routes import own_interfaces
+from hadoctor.collect.probe.world import FOLDERS, NAME_MAX, Mounts, World
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.failures import first_errors
+from hadoctor.facts.node.applications import BoundPort, Need, NeedKind, Readiness
+from hadoctor.facts.node.cluster import by_resource
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent, setting_text
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.relations import mandatory_dependencies
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.services import (
+    ABSOLUTE_PATH,
+    ServiceEntry,
+    catalogue_entry,
+    mount_points,
+    service_of,
+    unit_name,
+)
+
+T = TypeVar("T")
+RESOURCES_MAX, TESTS_MAX = 300, 8
+END_OF_TEST = "end-of-configuration"
+"""A program without a test is given this unknown setting last. If it rejects that one, it has accepted all
+the others."""
+_LOG = re.compile(r"log(?!in)")
+_CREATED = re.compile(
+    r"pid|stat[eus]|sock|(?<!b)lock|te?mp(?!l)|(?<!r)out|err(?!i|orfile)|link|cache|dump|info|run|snap"
+)
+"""Matches the names of settings for files that a service or its agent creates."""
+_WRITTEN = re.compile(r"data|^dir$")
+_PROGRAM = re.compile(r"bin(?!d)|^program$|exe|script")
+_VOLATILE = ("/run", "/var/run", "/var/lock", "/tmp", "/var/tmp", "/proc", "/sys", "/dev/shm")
+_CHECKED_PROGRAM = re.compile(rb"""(?m)^(?:\t| {0,4})check_binary "?([a-z][\w.-]{1,40})"?[ \t]*$""")
+_LISTENER = re.compile(r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)".*)?$')
+_SANDBOX_ERROR = re.compile(
+    r"(?i)host not found|(?:not|to) (?:resolve|connect)|name or service|getaddrinfo|network is"
+    r"|invalid address|cannot assign|address family|connection refused|not permitted"
+    r"|(?:unknown|bad) (?:user|group)"
+    r"|read-only file|no space left|no such device|(?<![\w.-])/(?:var/run|run|sys|dev|tmp)/"
+)
+"""Matches the errors that the sandbox itself can cause."""
+_CONFIG_ERROR = re.compile(
+    r"(?i)\b(?:unknown|unrecognized|invalid|unexpected|duplicate|bad directive|syntax error,? (?:in|near)"
+    r"|not allowed|not terminated|contains errors|without preceding group|argument must|couldn't be parsed)"
+)
+"""Matches the errors that only the text of a configuration can cause."""
+
+
+class _Path(NamedTuple):
+    """A path that a resource needs. Of several alternatives, one is enough."""
+
+    kind: NeedKind
+    alternatives: tuple[str, ...]
+    origin: str
+    user: str = ""
+    access: str = "r"
+    certain: bool = False
+
+
+def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
+    """Returns a primitive, and all primitives without which it does not run."""
+    dependencies, found = pacemaker.cached(mandatory_dependencies), {resource: None}
+    todo = [resource]
+    while todo:
+        needed = (
+            primitive
+            for owner in todo.pop().lineage
+            for dependency in dependencies.get(owner.id, ())
+            if dependency.relation != "apart"
+            for other in pacemaker.named(dependency.other)
+            for primitive in other.primitives()
+        )
+        new = [primitive for primitive in dict.fromkeys(needed) if primitive not in found]
+        found |= dict.fromkeys(new)
+        todo += new
+    return list(found)
+
+
+def readiness(world: World) -> Readiness | Unknown:
+    local = local_cluster(world, rb"<primitive ")
+    if not isinstance(local, LocalCluster):
+        return local or Readiness()
+    if not world.root:
+        return Unknown("only root can check what the services need", Missing.NO_PERMISSION)
+    try:
+        return _NodeInspector(world, local).readiness()
+    except _NoAnswerError as error:
+        return error.unknown
+
+
+class _NoAnswerError(Exception):
+    def __init__(self, unknown: Unknown) -> None:
+        self.unknown = unknown
+
+
+class _NodeInspector:
+    """Checks the needs of all resources together, as each question to a node takes a round trip."""
+
+    def __init__(self, world: World, local: LocalCluster) -> None:
+        self.world, self.pacemaker, self.node = world, local.pacemaker, local.node
+        services = (
+            one for one in self.pacemaker.services if one.top.kind != "bundle" and one.agent
+        )
+        self.resources = [service for service in services if not service.passive][:RESOURCES_MAX]
+        self.entries = {resource: _entry(resource) for resource in self.resources}
+        self.running = {one.id for one in by_resource(local.cluster) if local.node in one.nodes}
+        self.provided = sorted(_provided_folders(self.pacemaker))
+        mounts = world.measure(Mounts)
+        self.hidden = [*self.provided, *(() if isinstance(mounts, Unknown) else mounts.shared)]
+        self.states: dict[tuple[str, str], PathState] = {}
+        """The paths that have been inspected, by path and user."""
+
+    def _ask(self, task: Callable[..., T], *arguments: object) -> T:
+        answer = self.world.on_node(task, *arguments)
+        if isinstance(answer, Unknown):
+            raise _NoAnswerError(answer)
+        return answer
+
+    def _inspect(self, paths: Iterable[tuple[str, str]]) -> None:
+        new = [key for key in dict.fromkeys(paths) if key not in self.states]
+        states = self._ask(isolation.inspect_paths, new, self.hidden) if new else ()
+        self.states |= dict(zip(new, states, strict=True))
+
+    def _first(self, alternatives: Iterable[str], user: str = "") -> str:
+        """Returns the first of these inspected paths that is not missing, or an empty string."""
+        return next(
+            (path for path in alternatives if self.states[path, user].kind != isolation.MISSING), ""
+        )
+
+    def readiness(self) -> Readiness:
+        units = {resource: unit for resource in self.resources if (unit := _unit(resource))}
+        shown = self._ask(isolation.read_units, sorted({*units.values()})) if units else {}
+        settings = {
+            resource: [*shown.get(units.get(resource, ""), ())] for resource in self.resources
+        }
+        for resource, entry in self.entries.items():
+            self.entries[resource] = _with_unit_settings(entry, settings[resource])
+        self._inspect(
+            (path, "")
+            for entry in self.entries.values()
+            for path in (*entry.config, *entry.data, *entry.tester)
+        )
+        configs = {resource: self._first(entry.config) for resource, entry in self.entries.items()}
+        names = sorted({*configs.values()} - {""})
+        read = self._ask(isolation.read_settings, names, self.hidden) if names else ()
+        by_config = dict(zip(names, read, strict=True))
+        for resource, config in configs.items():
+            settings[resource] += by_config.get(config, ())
+        paths = {resource: [*self._paths(resource, settings[resource])] for resource in settings}
+        self._inspect(
+            (name, path.user)
+            for own in paths.values()
+            for path in own
+            for name in path.alternatives
+        )
+        accounts = self._accounts(settings)
+        bound = _bound_ports(optional(self.world))
+        needs = {
+            resource: [
+                *_unit_needs(resource, settings[resource]),
+                *accounts[resource],
+                *map(self._judge_path, paths[resource]),
+                *self._mount_point(resource),
+                *self._addresses(settings[resource]),
+                *self._ports(resource, settings[resource], bound),
+            ]
+            for resource in self.resources
+        }
+        tested = [
+            resource for resource in needs if self.entries[resource].test and configs[resource]
+        ]
+        tests = self.world.each(
+            lambda one: self._test(one, needs[one], settings[one]), tested[:TESTS_MAX]
+        )
+        skipped = Need(NeedKind.TEST, "", unknown=f"only {TESTS_MAX} services are tested")
+        for number, resource in enumerate(tested):
+            needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
+        by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
+        return Readiness(self.node, by_id, tuple(port for port, _ in bound))
+
+    # Files, folders, programs and devices
+
+    def _paths(self, resource: Resource, settings: list[ConfigSetting]) -> Iterator[_Path]:
+        entry, agent = self.entries[resource], resource.agent
+        assert agent is not None
+        user = entry.user[0] if entry.user else ""
+        if agent.class_ in ("ocf", "lsb"):
+            folder = f"{OCF_FOLDER}/{agent.provider}" if agent.class_ == "ocf" else "/etc/init.d"
+            kind = NeedKind.AGENT if agent.class_ == "ocf" else NeedKind.PROGRAM
+            yield _Path(kind, (f"{folder}/{agent.type}",), agent.name, "", "x", certain=True)
+        if agent.class_ == "ocf":
+            yield from (
+                _Path(NeedKind.PROGRAM, names, agent.name, "", "x")
+                for names in (entry.binary, entry.tester)
+                if names
+            )
+            yield from self._agent_paths(resource, user)
+        yield from [_Path(NeedKind.FILE, entry.config, entry.name, user)] * bool(entry.config)
+        if entry.data and agent.class_ == "ocf" and entry.user:
+            yield _Path(NeedKind.FILE, entry.data, "its data", user, "rw")
+        workers = [setting.value for setting in settings if setting.keyword == "user"]
+        for keyword, value, place in settings:
+            # A web server starts as root, but reads its documents as the configured user.
+            reader = workers[-1] if keyword in ("root", "documentroot") and workers else user
+            if value.startswith("/") and not value.startswith("/dev/"):
+                yield from _named_path(keyword, value, place, reader)
+
+    def _agent_paths(self, resource: Resource, user: str) -> Iterator[_Path]:
+        """Yields the paths in the parameters of an OCF agent, and the programs that it insists on."""
+        agent, metadata = resource.agent, resource.agent_metadata
+        assert agent is not None
+        script = optional(self.world).read(f"{OCF_FOLDER}/{agent.provider}/{agent.type}", 1 << 18)
+        programs = [] if isinstance(script, Unknown) else _CHECKED_PROGRAM.findall(script)
+        names = [program.decode() for program in programs]
+        if fstype := setting_text(resource.param("fstype")):
+            names.append(f"mount.{fstype}")
+        for name in names:
+            alternatives = tuple(f"{folder}/{name}" for folder in FOLDERS)
+            yield _Path(NeedKind.PROGRAM, alternatives, agent.name, "", "x")
+        known = metadata.parameters.values() if metadata else ()
+        values = {parameter.name: parameter.default or "" for parameter in known}
+        for setting in (setting for owner in resource.lineage for setting in owner.own_params.all):
+            # A rule may give each node its own value.
+            uncertain = setting.secret or resource.own_params.depends(setting.name)
+            values[setting.name] = "" if uncertain else setting_text(resource.param(setting.name))
+        # Another resource may provide a disk or an interface, but not an address or a known service.
+        others = prerequisites(self.pacemaker, resource)[1:]
+        has_provider = any(
+            not (
+                is_address(other)
+                or is_agent(other, "ocf:heartbeat:Filesystem")
+                or service_of(other).processes
+            )
+            for other in others
+        )
+        for name, value in values.items():
+            origin = f"the parameter {name}"
+            if named := re.fullmatch(r"(?:(UUID|LABEL)=|-([UL]) *)\"?([\w.-]+)\"?", value):
+                by_uuid = (named[1] or named[2]).startswith("U")
+                value = f"/dev/disk/by-{'uuid' if by_uuid else 'label'}/{named[3]}"
+            if (
+                name in ("nic", "interface")
+                and re.fullmatch(r"[\w.-]+", value)
+                and not has_provider
+            ):
+                yield _Path(NeedKind.INTERFACE, (f"/sys/class/net/{value}",), origin)
+            for path in ABSOLUTE_PATH.findall(value):
+                if not (name == "device" or path.startswith("/dev/")):
+                    yield from _named_path(name.lower(), posixpath.normpath(path), origin, user)
+                elif not has_provider:
+                    yield _Path(NeedKind.DEVICE, (path,), origin)
+
+    def _judge_path(self, path: _Path) -> Need:
+        name = self._first(path.alternatives, path.user)
+        if not name:
+            # A program that may be in any folder is named without one.
+            names = dict.fromkeys(map(posixpath.basename, path.alternatives))
+            anywhere = len(path.alternatives) == len(FOLDERS) and len(names) == 1
+            name = " or ".join(names if anywhere else path.alternatives)
+            return Need(path.kind, name, path.origin, "is missing", path.certain)
+        state, need = self.states[name, path.user], Need(path.kind, name, path.origin)
+        if state.kind == isolation.HIDDEN:
+            return need._replace(value=state.real)
+        access = path.access.replace("r", "x") if state.kind == isolation.FOLDER else path.access
+        if lacking := [letter for letter in access if letter not in state.access]:
+            verb = "written" if "w" in lacking else "executed" if path.access == "x" else "read"
+            problem = f"cannot be {verb} by {path.user or 'root'}"
+            return need._replace(problem=problem, lines=(state.detail,), certain=path.certain)
+        return need._replace(problem="is empty" * (state.is_empty and "w" not in access))
+
+    def _mount_point(self, resource: Resource) -> Iterator[Need]:
+        """Yields a need if something else is in the place of a mount point. The agent creates a missing
+        one."""
+        path = posixpath.normpath(setting_text(resource.param("directory")))
+        is_mount = is_agent(resource, "ocf:heartbeat:Filesystem") and path.startswith("/")
+        if is_mount and resource.id not in self.running and not resource.param("options"):
+            others = [
+                folder for folder in self.hidden if folder != path or self.hidden.count(path) > 1
+            ]
+            (state,) = self._ask(isolation.inspect_paths, [(path, "")], others)
+            if state.kind in (isolation.FILE, isolation.OTHER):
+                yield Need(
+                    NeedKind.FILE, path, "the parameter directory", "is not a directory", True
+                )
+
+    # Users, addresses and ports
+
+    def _accounts(
+        self, settings: dict[Resource, list[ConfigSetting]]
+    ) -> dict[Resource, list[Need]]:
+        wanted: dict[Resource, list[Need]] = {}
+        for resource, entry in self.entries.items():
+            named = [("user", user, entry.name) for user in entry.user[:1]]
+            named += [("group", setting_text(resource.param("group")), "the parameter group")]
+            named += (
+                setting for setting in settings[resource] if setting.keyword in ("user", "group")
+            )
+            origins = {(keyword, name): origin for keyword, name, origin in named if name}
+            wanted[resource] = [
+                Need(NeedKind(key[0]), key[1], origin) for key, origin in origins.items()
+            ]
+        names = [
+            sorted({need.name for needs in wanted.values() for need in needs if need.kind is kind})
+            for kind in (NeedKind.USER, NeedKind.GROUP)
+        ]
+        users, groups = self._ask(isolation.account_ids, *names) if any(names) else ({}, {})
+
+        def judged(resource: Resource, need: Need) -> Need:
+            id_ = (users if need.kind is NeedKind.USER else groups).get(need.name)
+            if id_ is None:
+                return need._replace(problem="is missing")
+            # The number only matters for files that move between the nodes.
+            before = prerequisites(self.pacemaker, resource)
+            shares_files = any(is_agent(other, "ocf:heartbeat:Filesystem") for other in before)
+            return need._replace(value=str(id_) * shares_files)
+
+        return {one: [judged(one, need) for need in needs] for one, needs in wanted.items()}
+
+    def _addresses(self, settings: list[ConfigSetting]) -> Iterator[Need]:
+        """Yields the IPv4 addresses that a service binds, except those that the cluster moves."""
+        floating = {
+            setting.value for other in self.pacemaker.services for setting in other.own_params.all
+        }
+        binds = [setting for setting in settings if setting.keyword == "address"]
+        interfaces = own_interfaces(self.world) if binds else Unknown("")
+        if isinstance(interfaces, Unknown):
+            return
+        own = {str(address.literal) for address in interfaces.addresses}
+        binds_any = optional(self.world).read("/proc/sys/net/ipv4/ip_nonlocal_bind") != b"0\n"
+        for _, address, place in binds:
+            if not (address in floating or address.startswith(("0.", "127.")) or binds_any):
+                yield Need(NeedKind.ADDRESS, address, place, "is missing" * (address not in own))
+
+    def _ports(
+        self, resource: Resource, settings: list[ConfigSetting], bound: list[tuple[BoundPort, str]]
+    ) -> Iterator[Need]:
+        """Yields the ports on which a running service listens. It needs them on a standby, too."""
+        entry = self.entries[resource]
+        programs = entry.processes or map(posixpath.basename, entry.binary)
+        names = {name[:NAME_MAX] for name in programs}
+        main = [f"pid={setting.value}," for setting in settings if setting.keyword == "mainpid"]
+        own = [
+            port
+            for port, line in bound
+            if port.process in names or any(pid in line for pid in main)
+        ]
+        configured = [port for port in own if str(port.port) in entry.ports and entry.user]
+        # The processes of two resources with the same program cannot be told apart by their names.
+        is_ambiguous = sum(other.name == entry.name for other in self.entries.values()) > 1
+        for port in (
+            configured or ([] if is_ambiguous else own) if resource.id in self.running else ()
+        ):
+            yield Need(NeedKind.PORT, str(port.port), entry.name, value=port.address)
+
+    # The service's own test
+
+    def _test(self, resource: Resource, needs: list[Need], settings: list[ConfigSetting]) -> Need:
+        entry = self.entries[resource]
+        tester, config, data = map(self._first, (entry.tester, entry.config, entry.data))
+        command = entry.test_command(tester, config, data)
+        user = entry.user[0] if entry.test_as_user and entry.user else ""
+        need = Need(NeedKind.TEST, sh("{}", command), config)
+        if why := self._why_not_tested(resource, tester, config, user):
+            return need._replace(unknown=why)
+        result = self.world.on_node(isolation.run_isolated, command, user, self.hidden)
+        if isinstance(result, Unknown):
+            return need._replace(unknown=result.why)
+        need = _judge_test(need, result, needs)
+        if any(map(_CONFIG_ERROR.search, need.lines)) and self._has_accepted(
+            resource, tester, settings
+        ):
+            why = "the service runs with a configuration that its test rejects, so it has other options"
+            return need._replace(problem="", certain=False, unknown=why)
+        return need
+
+    def _has_accepted(self, resource: Resource, tester: str, settings: list[ConfigSetting]) -> bool:
+        """Returns whether a service has started after the last change to its configuration and program."""
+        names = [name[:NAME_MAX] for name in self.entries[resource].processes]
+        processes = self.world.processes(names) if resource.id in self.running else Unknown("")
+        program = self.world.stat(self.states[tester, ""].real)
+        changes = [int(setting.value) for setting in settings if setting.keyword == "changed"]
+        if isinstance(processes, Unknown) or isinstance(program, Unknown) or not changes:
+            return False
+        started = min((process.started or 0 for process in processes), default=0)
+        return started > max(*changes, program.changed) + 1
+
+    def _why_not_tested(self, resource: Resource, tester: str, config: str, user: str) -> str:
+        """Returns why a test must not run. Whoever can write the CIB must not choose a program for root, nor
+        a configuration, which can load one."""
+        entry = self.entries[resource]
+        if not tester:
+            return "its program is not installed"
+        program, file = self.states[tester, ""], self.states[config, ""]
+        if isolation.HIDDEN in (program.kind, file.kind):
+            return f"{config if file.kind == isolation.HIDDEN else tester} is on shared storage"
+        if tester in entry.from_cib:
+            raw = catalogue_entry(resource.agent.name) if resource.agent else None
+            known = {posixpath.basename(path) for path in (*raw.tester, *raw.binary)} if raw else ()
+            folder, name = posixpath.split(program.real)
+            if not (program.is_trusted and name in known and folder.endswith(("bin", "libexec"))):
+                return f"the CIB names {tester}, which is not the service's own program"
+        if config in entry.from_cib and user in ("", "root") and not file.is_trusted:
+            return f"the CIB names {config}, which others than root can change"
+        return ""
+
+
+def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
+    """Returns the need for a test with its result, without the errors that are due to the sandbox."""
+    if not result.code or any(END_OF_TEST in line for line in result.errors):
+        return need
+    # A path may lead to shared storage by way of a link.
+    absent = [
+        *result.absent,
+        *(one.name for one in needs if one.kind is NeedKind.FILE and one.value),
+    ]
+    pattern = "|".join(rf"(?<![\w.-]){re.escape(path)}(?![\w.-])" for path in absent) or "(?!)"
+    real = tuple(
+        line
+        for line in result.errors
+        if not (_SANDBOX_ERROR.search(line) or re.search(pattern, line))
+    )
+    broken = [one.name for one in needs if one.kind is NeedKind.FILE and one.problem]
+    certain = any(
+        _CONFIG_ERROR.search(line) or any(name in line for name in broken) for line in real
+    )
+    if not certain and real != result.errors:
+        return need._replace(
+            unknown="it needs the network or shared storage, which its sandbox lacks"
+        )
+    return need._replace(problem="fails", certain=certain, lines=first_errors(real) or real)
+
+
+def _named_path(name: str, path: str, origin: str, user: str) -> Iterator[_Path]:
+    """Yields what is needed of the path in a setting: the file itself, or the folder of a log."""
+    if is_below(path, _VOLATILE):
+        return
+    if _LOG.search(name) or path.endswith(".log"):
+        yield _Path(NeedKind.FILE, (posixpath.dirname(path),), origin)
+    elif name in isolation.REQUIRED_BY_UNIT:
+        is_program = name == "program"
+        kind = NeedKind.PROGRAM if is_program else NeedKind.FILE
+        # systemd itself reads an environment file.
+        reader = "" if name == "environmentfile" else user
+        yield _Path(kind, (path,), origin, reader, "x" if is_program else "r", certain=True)
+    elif not (_CREATED.search(name) or path.endswith((".pid", ".sock", ".lock"))):
+        access = "rw" if user and _WRITTEN.search(name) else "r"
+        yield _Path(
+            NeedKind.PROGRAM if _PROGRAM.search(name) else NeedKind.FILE,
+            (path,),
+            origin,
+            user,
+            access,
+        )
+
+
+def _entry(resource: Resource) -> ServiceEntry:
+    """Returns the service of a resource without relative paths, which a program could read as options."""
+    entry = service_of(resource)
+    fields = {
+        "binary": entry.binary,
+        "config": entry.config,
+        "data": entry.data,
+        "tester": entry.tester,
+    }
+    absolute: dict[str, Any] = {
+        name: tuple(path for path in paths if path.startswith("/"))
+        for name, paths in fields.items()
+    }
+    return entry._replace(**absolute)
+
+
+def _unit(resource: Resource) -> str:
+    agent = resource.agent
+    is_unit = agent is not None and agent.class_ in ("systemd", "service")
+    return unit_name(agent.type) if agent and is_unit else ""
+
+
+def _with_unit_settings(entry: ServiceEntry, settings: list[ConfigSetting]) -> ServiceEntry:
+    """Returns a service with the user and the configuration that its unit names."""
+    if not settings:
+        return entry
+    users = tuple(setting.value for setting in settings if setting.keyword == "user")
+    named = (
+        setting.value for setting in settings if setting.keyword not in isolation.REQUIRED_BY_UNIT
+    )
+    configs = tuple(path for path in named if path.endswith((".conf", ".cfg", ".cnf", ".ini")))
+    # An instance of a template has a configuration of its own.
+    default = () if "@" in settings[0].place else entry.config
+    return entry._replace(user=users or entry.user, config=configs[:1] or default)
+
+
+def _unit_needs(resource: Resource, settings: list[ConfigSetting]) -> Iterator[Need]:
+    """Yields the unit of a resource, and the units that it requires."""
+    problems = {"loaded": "", "not-found": "is missing", "masked": "is masked"}
+    unit, agent = _unit(resource), resource.agent
+    for keyword, state, name in settings:
+        if keyword == "loadstate":
+            is_agent_itself = (
+                agent and agent.class_ == "systemd" and name == unit and "@" not in unit
+            )
+            kind = NeedKind.AGENT if is_agent_itself and state in problems else NeedKind.UNIT
+            problem = problems.get(state, f"cannot be loaded ({state})")
+            # The class `service` may also mean an init script.
+            yield Need(kind, name, unit, problem, certain=bool(problem) and state != "not-found")
+
+
+def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
+    """Yields the paths that exist only where the cluster has mounted or linked them."""
+    yield from mount_points(pacemaker)
+    for resource in pacemaker.services:
+        if is_agent(resource, "ocf:heartbeat:symlink") and (
+            link := setting_text(resource.param("link"))
+        ):
+            yield posixpath.normpath(link)
+        elif is_agent(resource, "ocf:heartbeat:ZFS"):
+            yield f"/{setting_text(resource.param('pool')) or 'pool'}"
+        elif _unit(resource).endswith(".mount"):
+            yield "/" + _unit(resource).removesuffix(".mount").replace("-", "/").replace(
+                "\\x2d", "-"
+            )
+
+
+def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
+    """Returns the listening TCP ports, each with its line in the output of ss."""
+    result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", having=":")
+    lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
+    matches = ((_LISTENER.match(line.split(None, 3)[-1].strip()), line) for line in lines if line)
+    return [
+        (BoundPort(match[1], int(match[2]), match[3] or ""), line)
+        for match, line in matches
+        if match
+    ]
+
+
+PROBES = (Probe(Readiness, "needs of the services", readiness, sends=True),)
+READS = (
+    "ss -H -l -t -n -p",
+    f"systemctl show --no-pager --property={isolation.UNIT_PROPERTIES} -- .+",
+)

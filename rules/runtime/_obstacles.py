@@ -1,0 +1,79 @@
+"""Turns what keeps a resource from starting on a node into findings."""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.applications import Need, NeedKind, StartObstacle
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, guided
+from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.source import Span
+from hadoctor.thing import node, resources
+
+NOTES_MAX = 5
+
+
+def by_resource_on(
+    name: str, obstacles: Iterable[StartObstacle], pacemaker: Pacemaker | Unknown
+) -> Iterator[list[StartObstacle]]:
+    """Yields the obstacles of each resource on a node. It leaves out those that have rules of their own: a
+    missing agent or unit, the interface of a floating address, and replication."""
+    configured = {} if isinstance(pacemaker, Unknown) else pacemaker.resources
+    groups: dict[str, dict[Need, StartObstacle]] = {}
+    for obstacle in obstacles:
+        resource, kind = configured.get(obstacle.resource), obstacle.need.kind
+        is_address = resource is not None and is_agent(resource, "ocf:heartbeat:IPaddr2")
+        if obstacle.node == name and not (kind is NeedKind.INTERFACE and is_address):
+            groups.setdefault(obstacle.resource, {})[obstacle.need] = obstacle
+    for group in groups.values():
+        if not any(need.kind in (NeedKind.AGENT, NeedKind.REPLICA) for need in group):
+            yield list(group.values())
+
+
+def obstacle_finding(claim: str, obstacles: Sequence[StartObstacle], why: str) -> Finding:
+    """Returns a finding that names the first obstacle after `claim`, and has the others as notes."""
+    first, *others = obstacles
+    return Finding(
+        f"{claim}: {_describe(first.need)}",
+        _evidence(first.need),
+        tuple(Note(_evidence(other.need), _describe(other.need)) for other in others[:NOTES_MAX]),
+        why,
+        fix=guided(f"on {first.node}, {_correction(first)}"),
+        about=(*resources(first.resource), node(first.node)),
+    )
+
+
+def _subject(need: Need) -> str:
+    if need.kind is NeedKind.FILE:
+        return need.name
+    return f"the {need.kind.value} {need.name.removeprefix('/sys/class/net/')}"
+
+
+def _describe(need: Need) -> str:
+    if need.kind is not NeedKind.TEST:
+        return f"{_subject(need)} {need.problem}"
+    quote = f': "{need.lines[0]}"' if need.lines else ""
+    return f"the test of {need.origin or 'its configuration'} fails{quote}"
+
+
+def _evidence(need: Need) -> Span:
+    if need.kind is NeedKind.TEST:
+        return evidence(need.name, " | ".join(need.lines))
+    return evidence(need.origin, need.lines[0] if need.lines else f"needs {_subject(need)}")
+
+
+def _correction(obstacle: StartObstacle) -> str:
+    need = obstacle.need
+    like = f", as on {obstacle.active}" if obstacle.active else ""
+    if need.kind is NeedKind.TEST:
+        return f"correct the configuration until this succeeds: {need.name}"
+    if need.kind is NeedKind.PORT:
+        return f"stop and disable what listens on port {need.name}, or give it another port"
+    if need.kind is NeedKind.ADDRESS:
+        return f"correct {need.origin}: use the node's own address, or a floating one"
+    if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
+        return f"give {_subject(need)} the same ID as on {obstacle.active}, and adapt the owner of its local files"
+    if need.lines:
+        return f"correct the owner or the mode{like}"
+    return f"provide {_subject(need)}{like}"

@@ -1,0 +1,65 @@
+"""# RUN443 standby-cannot-take-over
+
+The node that would take over a resource lacks something that the resource needs in order to start.
+
+## Why
+
+Pacemaker only finds that out during the failover, when the service is already down. With `--all` or `--on`,
+hadoctor asks the scheduler which node would take over, and compares that node with the active one: programs, units,
+users and their IDs, devices, interfaces, addresses, ports, and the files that parameters, units and configurations
+name. It also runs the service's own test, such as `nginx -t`, in a sandbox. Nothing is started.
+
+With `--probe` alone there is no node to compare with, so only certain problems are reported.
+
+## When to ignore it
+
+If something creates what is missing right before the start. A constraint for that resource tells Pacemaker, too.
+
+## Bad
+
+```facts
+{"Takeovers": {"node": "node2", "failovers": [{"lost": "node1", "obstacles": [
+  {"resource": "lb", "node": "node2", "active": "node1",
+   "need": {"kind": "file", "name": "/etc/haproxy/site.pem", "origin": "/etc/haproxy/haproxy.cfg:31",
+            "problem": "is missing"}}
+]}]}}
+```
+
+## Good
+
+```facts
+{"Takeovers": {"node": "node2", "failovers": [{"lost": "node1", "targets": [{"resource": "lb", "node": "node2"}]}]}}
+```
+
+## Sources
+
+* crm_simulate(8), systemd.exec(5), and the agents of resource-agents 4.12
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.applications import Takeovers
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Severity, Unchecked
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
+from hadoctor.rule import Findings, When, rule
+
+from ._obstacles import by_resource_on, obstacle_finding
+
+
+@rule("RUN443", severity=Severity.WARNING, since="0.3", layer="resources", when=When.NOW)
+def standby_cannot_take_over(takeovers: Takeovers, pacemaker: Pacemaker | Unknown) -> Findings:
+    failovers = takeovers.failovers
+    obstacles = (obstacle for failover in failovers for obstacle in failover.obstacles)
+    for own in by_resource_on(takeovers.node, obstacles, pacemaker):
+        lost = listed(failover.lost for failover in failovers if own[0] in failover.obstacles)
+        yield obstacle_finding(
+            f"{takeovers.node} cannot take over '{own[0].resource}'",
+            own,
+            f"if {lost} is lost, the cluster moves it there, where it fails",
+        )
+    for failover in failovers:
+        at = evidence(f"the loss of {failover.lost}")
+        yield from (
+            Unchecked(why, at) for why in failover.unchecked if failover.lost == takeovers.node
+        )

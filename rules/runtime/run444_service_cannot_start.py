@@ -1,0 +1,68 @@
+"""# RUN444 service-cannot-start
+
+A service would not start again on the node where it runs, or on which its start has failed.
+
+## Why
+
+A running service keeps the configuration that it has read, and the program that it was started from. A mistake in
+the file, or a program that was removed, only shows at the next start, which is often a recovery.
+
+hadoctor makes the checks of RUN443 on these nodes too, with `--all`, `--on` or `--probe`. Where the service runs, it
+only reports what certainly prevents a start, such as a syntax error.
+
+## When to ignore it
+
+While you are editing the configuration.
+
+## Bad
+
+```facts two-nodes
+{"Takeovers": {"node": "node1", "restarts": [
+  {"resource": "web", "node": "node1",
+   "need": {"kind": "test", "name": "nginx -t", "problem": "fails",
+            "lines": ["unknown directive 'sendfiles' in /etc/nginx/nginx.conf:18"]}}
+]}}
+```
+
+## Good
+
+```facts two-nodes
+{"Takeovers": {"node": "node1"}}
+```
+
+## Sources
+
+* nginx(8), haproxy(1), apache2ctl(8), mariadbd(8), postgres(1), redis-server(1)
+"""
+
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.applications import Takeovers
+from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.finding import Severity, guided
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.rule import Condition, Findings, When, rule
+
+from ._obstacles import by_resource_on, obstacle_finding
+
+
+@rule("RUN444", severity=Severity.WARNING, since="0.3", layer="resources", when=When.NOW)
+def service_cannot_start(
+    takeovers: Takeovers, cluster: ClusterState, pacemaker: Pacemaker | Unknown
+) -> Findings:
+    here, places = takeovers.node, {one.id: one.nodes for one in by_resource(cluster)}
+    for own in by_resource_on(here, takeovers.restarts, pacemaker):
+        name = own[0].resource
+        if here in places.get(name, ()):
+            why = "it keeps running, but its next start fails, as after a crash"
+            yield obstacle_finding(f"'{name}' would not start again on {here}", own, why)
+            continue
+        finding = obstacle_finding(
+            f"'{name}' cannot start on {here}", own, "its start has failed there"
+        )
+        cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
+        yield finding._replace(
+            severity=None if places.get(name) else Severity.ERROR,
+            fix=finding.fix and guided(f"{finding.fix.title}; then: {cleanup}"),
+            causes=Condition.RESOURCE_DOWN,
+        )

@@ -1,0 +1,131 @@
+"""What happens when a node is lost, and whether the others can take over. The states come from the real
+scheduler, and the needs from the real files of this machine."""
+
+import pytest
+
+from hadoctor.cli.cluster_input import read_cluster
+from hadoctor.collect.probe import takeover
+from hadoctor.collect.probe.applications import LocalCluster
+from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.takeover import _NodeInspector
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.applications import BoundPort, NeedKind, OutageCause
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.scheduler import status
+from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.verdict.survive import check_takeovers
+from tests.scheduler.verdict import available
+from tests.scheduler.why.clusters import cib
+
+HOME = "location home app 100: alice"
+SHARED = "primitive fs Filesystem params device={0}/disk directory={0}/shared fstype=ext4; group g fs app"
+
+
+@pytest.fixture(autouse=True)
+def scheduler():
+    available.require()
+
+
+class ThisMachine(System):
+    def measure(self, kind):
+        return Unknown("it has no network file systems that matter")
+
+
+def failover(folder, text, on_bob=lambda: None, attributes=()):
+    """The loss of alice. This machine is alice until `on_bob` has changed it, and then bob."""
+    path = cib(folder, text.format(folder))
+    for attribute in attributes:
+        path.write_bytes(status.with_attribute(path.read_bytes(), *attribute))
+    cluster = read_cluster([str(path)])
+    state = cluster.state()._replace(dc="alice", quorate=True)
+    readiness = {}
+    for name in ("alice", "bob"):
+        local = LocalCluster(cluster.pacemaker, state, name)
+        readiness[name] = _NodeInspector(ThisMachine(), local).readiness()
+        on_bob() if name == "alice" else None
+    with Scheduler(60) as simulator:
+        facts = cluster.facts.with_({ClusterState: state})
+        return check_takeovers(simulator, facts, readiness, ["alice"]).failovers[0]
+
+
+@pytest.fixture
+def files(tmp_path, monkeypatch):
+    # What is in /tmp counts as created by the service.
+    monkeypatch.setattr(takeover, "_VOLATILE", ())
+    (tmp_path / "shared").mkdir()
+    (tmp_path / "app.conf").write_text(
+        f"certificate {tmp_path}/site.pem\nroot {tmp_path}/link/www\n"
+    )
+    (tmp_path / "link").symlink_to("shared")
+    (tmp_path / "shared/www").mkdir()
+    for name in ("site.pem", "disk", "shared/data"):
+        (tmp_path / name).write_text("x")
+    return tmp_path
+
+
+APP = "primitive app Dummy params config={0}/app.conf data={0}/shared/data other=/no/where"
+APP += f"; {SHARED}; {HOME}"
+
+
+def test_a_standby_lacks_the_shared_files(files):
+    result = failover(files, APP, lambda: (files / "shared").rename(files / "unmounted"))
+    assert [target[:2] for target in result.targets] == [("fs", "bob"), ("app", "bob")]
+    assert result.works is True
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "origin"),
+    [("site.pem", NeedKind.FILE, "app.conf:1"), ("disk", NeedKind.DEVICE, "device")],
+)
+def test_what_only_the_standby_lacks(files, name, kind, origin):
+    result = failover(files, APP, (files / name).unlink)
+    ((_, node, need, active),) = result.obstacles
+    assert (node, active, need.kind, need.name) == ("bob", "alice", kind, str(files / name))
+    assert need.origin.endswith(origin)
+    assert result.works is False
+
+
+@pytest.mark.parametrize("name", ["httpd", "configfile"])
+def test_the_cib_cannot_choose_what_root_runs(files, name):
+    (files / "nginx").write_text("#!/bin/sh\necho unknown directive >&2; exit 1\n")
+    (files / "nginx").chmod(0o777)
+    chosen = {"httpd": "/usr/bin/false", "configfile": "{0}/app.conf", name: "{0}/nginx"}
+    parameters = " ".join(map("=".join, chosen.items()))
+    result = failover(files, f"primitive app nginx params {parameters}; {HOME}")
+    assert not result.obstacles
+    assert "the CIB names" in result.unchecked[0]
+    assert result.works is None
+
+
+@pytest.mark.parametrize(
+    ("statement", "cause"),
+    [
+        ("location l app -inf: bob", OutageCause.INTENDED),
+        ("location cli-ban-app-on-bob app -inf: bob", OutageCause.LEFTOVER),
+        ("location l app rule -inf: defined uplink and uplink lt 1", OutageCause.OTHER),
+    ],
+)
+def test_a_resource_that_has_nowhere_to_go(tmp_path, statement, cause):
+    text = f"primitive app Dummy; {HOME}; {statement}"
+    (lost,) = failover(tmp_path, text, attributes=[("bob", "uplink", "0")]).down
+    assert (lost.resource, lost.cause) == ("app", cause)
+    assert cause is not OutageCause.OTHER or "uplink is" in lost.why
+
+
+@pytest.mark.parametrize(("score", "works"), [("1000", True), ("-1000", False)])
+def test_a_promotion(tmp_path, score, works):
+    text = "primitive db pgsqlms; clone app db meta promotable=true; location l app role=Promoted 5: alice"
+    assert failover(tmp_path, text, attributes=[("bob", "master-db", score)]).works is works
+
+
+@pytest.mark.parametrize(
+    ("used", "wanted", "blocks"),
+    [
+        ("0.0.0.0", "10.0.0.9", True),
+        ("127.0.0.1", "10.0.0.9", False),
+        ("*", "::", True),
+        ("::", "0.0.0.0", False),
+    ],
+)
+def test_a_port_in_use(used, wanted, blocks):
+    assert BoundPort(used, 80).blocks(wanted, "80") is blocks
