@@ -8,8 +8,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.collect.probe.world import is_absent
-from hadoctor.collect.remote import program
 from hadoctor.collect.remote.connection import LostError, connect
+from hadoctor.collect.remote.route import PROBE_AGENT
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import Remote
 from hadoctor.collect.snapshots import local_snapshots
@@ -301,7 +301,7 @@ def _plan_remotely(
     result: NodeResult, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
 ) -> Plan:
     """Plans through a connection. Raises LostError if an answer was missing because it ended."""
-    with connect(result.route, program.PROBE_AGENT) as connection:
+    with connect(result.route, PROBE_AGENT) as connection:
         world = Remote(connection)
         planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
         if planned.repairs and not is_absent(world, Journal().folder):

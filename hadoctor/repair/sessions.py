@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.remote import program
 from hadoctor.collect.remote.connection import (
     Connection,
     LostError,
@@ -17,7 +16,7 @@ from hadoctor.collect.remote.connection import (
     invalid_data_error,
     last_line,
 )
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute, standalone_script
 from hadoctor.collect.remote.world import EXTRA_TIMEOUT, Remote
 from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.serialize import LoadError, load
@@ -70,7 +69,7 @@ class NodeSession:
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
         self._limit = STEP_LIMIT + sum(3 * (STEP_LIMIT + limit) for limit in limits)
-        timer = program.standalone_script(TIMER_MODULE) if work.cuts_off else b""
+        timer = standalone_script(TIMER_MODULE) if work.cuts_off else b""
         return self._result("begin", work, timer, within, limit=self._limit)
 
     def decide(self, objection: str | None) -> Result:
@@ -185,9 +184,7 @@ def read_only_access(results: Sequence[NodeResult]) -> Iterator[NodeAccess]:
         def world(name: str) -> Remote:
             try:
                 if name not in worlds:
-                    worlds[name] = Remote(
-                        stack.enter_context(connect(routes[name], program.PROBE_AGENT))
-                    )
+                    worlds[name] = Remote(stack.enter_context(connect(routes[name], PROBE_AGENT)))
             except (LostError, KeyError) as error:
                 raise RefusedError(f"{name} cannot be reached") from error
             return worlds[name]

@@ -5,5 +5,4 @@
 * `crm` splits crm shell text into statements, and `pcs` parses the commands and the output of pcs.
 * `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
-* `diff` writes unified diffs."""
+* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor."""

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.remote.program import standalone_script
+from hadoctor.collect.remote.route import standalone_script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.executor import TIMER_MODULE, recover, undo

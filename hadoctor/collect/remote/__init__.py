@@ -5,6 +5,5 @@
 * `world` presents a node as a `World`: the probes run here, and make remote calls. It also runs a node's
   crm_simulate for `scheduler`.
 * `connection` starts an agent, calls its functions, and explains failures.
-* `route` builds the ssh command line.
-* `program` assembles the source code that is sent.
+* `route` builds the ssh command line, and assembles the source code that is sent.
 * `agent` is the code that runs on the node."""

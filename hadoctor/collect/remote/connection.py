@@ -17,8 +17,14 @@ from contextlib import suppress
 from queue import Empty, SimpleQueue
 from typing import IO, Any
 
-from hadoctor.collect.remote.program import agent_source
-from hadoctor.collect.remote.route import CONNECT_TIMEOUT, NO_PYTHON, PROMPT, READY, SshRoute
+from hadoctor.collect.remote.route import (
+    CONNECT_TIMEOUT,
+    NO_PYTHON,
+    PROMPT,
+    READY,
+    SshRoute,
+    agent_source,
+)
 from hadoctor.command import sh
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode

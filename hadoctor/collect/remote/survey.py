@@ -15,9 +15,8 @@ from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from hadoctor.collect.remote.connection import LostError, last_line
-from hadoctor.collect.remote.program import PROBE_AGENT
 from hadoctor.collect.remote.reach import MAX_NODES, Connections
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
 from hadoctor.command import is_host
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.host import ClockOffset

@@ -8,8 +8,8 @@ import pytest
 
 import hadoctor
 from bench.resources import dump
+from hadoctor.engine.fix import unified_hunks
 from hadoctor.syntax import element
-from hadoctor.syntax.diff import unified_hunks
 from tests.collect.inputs.test_forms import TEXTS, said
 
 

@@ -18,8 +18,7 @@ from hadoctor.collect.probe.isolation import ConfigTest, inspect_paths, read_set
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.program import PROBE_AGENT
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts import Unknown
 from tests import old_python, required

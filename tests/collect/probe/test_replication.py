@@ -21,8 +21,7 @@ from hadoctor.collect.probe.applications import ask_replicas
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.program import PROBE_AGENT
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.replication import read_replications, why_not_rejoining

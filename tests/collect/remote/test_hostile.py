@@ -9,8 +9,7 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.collect.remote import connection
 from hadoctor.collect.remote.connection import LostError
-from hadoctor.collect.remote.program import PROBE_AGENT
-from hadoctor.collect.remote.route import READY, SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
 from hadoctor.collect.remote.survey import survey
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts import Unknown

@@ -8,8 +8,7 @@ import pytest
 
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import LostError, connect
-from hadoctor.collect.remote.program import PROBE_AGENT
-from hadoctor.collect.remote.route import READY, SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import EntryState, Unreadable

@@ -13,10 +13,9 @@ from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.tasks import LogExcerpt, read_log_file, read_old_logs
 from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
-from hadoctor.collect.remote import program, route, world
+from hadoctor.collect.remote import route, world
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.program import PROBE_AGENT
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
@@ -41,8 +40,8 @@ def far(request, ssh, monkeypatch):
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
     agents = (PROBE_AGENT, world.SIMULATION_AGENT, AGENT, TIMER_MODULE)
-    for name in {program.LOADER}.union(*map(program.module_sources, agents)):
-        for node in ast.walk(ast.parse(program.module_source(name), name, feature_version=(3, 6))):
+    for name in {route.LOADER}.union(*map(route.module_sources, agents)):
+        for node in ast.walk(ast.parse(route.module_source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)
             assert word not in ("removeprefix", "removesuffix", "capture_output", "strict"), name
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import system
-from hadoctor.collect.remote.program import standalone_script
+from hadoctor.collect.remote.route import standalone_script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.cib_patch import standby_repair
 from hadoctor.repair.executor import TIMER_MODULE, undo
