@@ -550,13 +550,17 @@ def with_takeovers(
 
 def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Facts]:
     """Yields the facts of each node with `Takeovers`, if the needs of the services were examined there. All
-    nodes also get each other's `ReplicaReports`, so that they report a replica alike."""
+    nodes also get each other's `ReplicaReports`, so that they judge a replica alike."""
     from hadoctor.facts.node.applications import Readiness, Takeovers
     from hadoctor.facts.node.replication import ReplicaReports
 
     asked = [one for facts in nodes if isinstance(one := facts.get(ReplicaReports), ReplicaReports)]
-    if asked[1:] and any(one.reports or one.errors for one in asked):
-        nodes = [facts.with_({ReplicaReports: ReplicaReports.combined(asked)}) for facts in nodes]
+    nodes = [
+        facts.with_({ReplicaReports: own.combined(asked)})
+        if isinstance(own := facts.get(ReplicaReports), ReplicaReports) and own.node
+        else facts
+        for facts in nodes
+    ]
     examined = [facts.get(Readiness) for facts in nodes]
     readiness = {one.node: one for one in examined if isinstance(one, Readiness) and one.needs}
     takeovers: Takeovers | Unknown = Takeovers()

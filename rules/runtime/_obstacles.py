@@ -37,7 +37,7 @@ def obstacle_finding(claim: str, obstacles: Sequence[StartObstacle], why: str) -
     return Finding(
         f"{claim}: {_describe(first.need)}",
         _evidence(first.need),
-        tuple(Note(_evidence(other.need), _describe(other.need)) for other in others[:NOTES_MAX]),
+        tuple(Note(_evidence(other.need), other.need.problem) for other in others[:NOTES_MAX]),
         why,
         fix=guided(f"on {first.node}, {_correction(first)}"),
         about=(*resources(first.resource), node(first.node)),
@@ -53,8 +53,8 @@ def _subject(need: Need) -> str:
 def _describe(need: Need) -> str:
     if need.kind is not NeedKind.TEST:
         return f"{_subject(need)} {need.problem}"
-    quote = f': "{need.lines[0]}"' if need.lines else ""
-    return f"the test of {need.origin or 'its configuration'} fails{quote}"
+    quote = f": {need.lines[0]}" if need.lines else ""
+    return f"its configuration test fails{quote}"
 
 
 def _evidence(need: Need) -> Span:
@@ -67,7 +67,7 @@ def _correction(obstacle: StartObstacle) -> str:
     need = obstacle.need
     like = f", as on {obstacle.active}" if obstacle.active else ""
     if need.kind is NeedKind.TEST:
-        return f"correct the configuration until this succeeds: {need.name}"
+        return "correct what the test reports"
     if need.kind is NeedKind.PORT:
         return f"stop and disable what listens on port {need.name}, or give it another port"
     if need.kind is NeedKind.ADDRESS:

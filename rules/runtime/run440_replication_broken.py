@@ -51,7 +51,7 @@ clone dbs db meta promotable=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import quote_best_line
+from hadoctor.facts.logs.failures import first_errors
 from hadoctor.facts.node.applications import Drbd
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import (
@@ -90,7 +90,9 @@ def replication_broken(
         has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.unshown)}
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:
-                yield from _judge_replica(replication, copy, asked)
+                # A replica's own node reports it if that was asked too, as only it has the log.
+                if isinstance(asked, Unknown) or copy.node not in asked.others:
+                    yield from _judge_replica(replication, copy, asked)
 
 
 def _judge_replica(
@@ -121,15 +123,18 @@ def _judge_replica(
             at,
             why=_consequence(replication, copy),
             fix=guided(
-                f"find the reason in the service's log on {copy.node}, and repair that replica;"
+                f"correct the cause (see the service's log on {copy.node}), or rebuild that replica;"
                 f" until then keep '{name}' promoted on {primaries}"
             ),
             about=about,
         )
         errors = () if isinstance(asked, Unknown) else asked.errors
         for error in (error for error in errors if error[:2] == report[:2]):
-            finding = finding.quoting(copy.node, quote_best_line([error.line]))._replace(
-                at=evidence(error.source, error.line), notes=(Note(at, "its state"),)
+            cause = (*first_errors([error.line]), error.line)[0]
+            finding = finding._replace(
+                message=f"the replica of '{name}' on {copy.node} {problem}: {cause}",
+                at=evidence(error.source, error.line),
+                notes=(Note(at, "its state"),),
             )
         yield finding
 

@@ -271,11 +271,9 @@ class _NodeInspector:
     def _judge_path(self, path: _Path) -> Need:
         name = self._first(path.alternatives, path.user)
         if not name:
-            # A program that may be in any folder is named without one.
-            names = dict.fromkeys(map(posixpath.basename, path.alternatives))
-            anywhere = len(path.alternatives) == len(FOLDERS) and len(names) == 1
-            name = " or ".join(names if anywhere else path.alternatives)
-            return Need(path.kind, name, path.origin, "is missing", path.certain)
+            first, *others = path.alternatives
+            missing = Need(path.kind, first, path.origin, "is missing", path.certain)
+            return missing._replace(alternatives=path.alternatives) if others else missing
         state, need = self.states[name, path.user], Need(path.kind, name, path.origin)
         if state.kind == isolation.HIDDEN:
             return need._replace(value=state.real)
@@ -553,5 +551,5 @@ def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
 PROBES = (Probe(Readiness, "needs of the services", readiness, sends=True),)
 READS = (
     "ss -H -l -t -n -p",
-    f"systemctl show --no-pager --property={isolation.UNIT_PROPERTIES} -- .+",
+    r"systemctl show --no-pager --property=[\w,]+ -- .+",
 )

@@ -206,6 +206,8 @@ class Need(NamedTuple):
     """The evidence for the problem."""
     unknown: str = ""
     """Why it could not be checked."""
+    alternatives: tuple[str, ...] = ()
+    """All paths that would do, if none of them exists."""
 
 
 @varying
@@ -256,7 +258,14 @@ def start_obstacles(
     compared_needs = active.needs.get(resource) if active else None
     known = {need[:2]: need for need in compared_needs or ()}
     name = active.node if active and compared_needs is not None else ""
-    needs = [need for need in target.needs.get(resource, ()) if need.kind is not NeedKind.PORT]
+    # Of several alternatives, the one that the active node uses is named.
+    needs = [
+        need._replace(
+            name=next((one for one in need.alternatives if (need.kind, one) in known), need.name)
+        )
+        for need in target.needs.get(resource, ())
+        if need.kind is not NeedKind.PORT
+    ]
     passes = any(
         need.kind is NeedKind.TEST and not (need.problem or need.unknown) for need in needs
     )

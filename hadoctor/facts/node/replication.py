@@ -72,17 +72,19 @@ class ReplicaReports(NamedTuple):
     """For a broken replica on this node, the last error about replication in the service's log."""
     node: str = ""
     """The node that was asked."""
+    others: tuple[str, ...] = ()
+    """The other nodes whose answers are included."""
 
-    @staticmethod
-    def combined(answers: Collection[ReplicaReports]) -> ReplicaReports:
-        """Returns the answers of several nodes as one. A replica knows more about itself than its primary."""
+    def combined(self, answers: Collection[ReplicaReports]) -> ReplicaReports:
+        """Returns this answer with the best reports of all nodes. A replica knows more about itself than
+        its primary does."""
         ranked = sorted(
             ((answer.node, report) for answer in answers for report in answer.reports),
             key=lambda pair: (pair[1].state is not CopyState.UNKNOWN, pair[0] == pair[1].node),
         )
         best = {report[:2]: report for _, report in ranked}
-        errors = (error for answer in answers for error in answer.errors)
-        return ReplicaReports(tuple(best.values()), tuple(errors))
+        others = tuple(answer.node for answer in answers if answer.node != self.node)
+        return self._replace(reports=tuple(best.values()), others=others)
 
 
 class DataCopy(NamedTuple):
