@@ -190,7 +190,7 @@ class _NodeInspector:
         tests = self.world.each(
             lambda one: self._test(one, needs[one], settings[one]), tested[:TESTS_MAX]
         )
-        skipped = Need(NeedKind.TEST, "", unknown=f"only {TESTS_MAX} services are tested")
+        skipped = Need(NeedKind.TEST, "", unchecked=f"only {TESTS_MAX} services are tested")
         for number, resource in enumerate(tested):
             needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
@@ -377,16 +377,16 @@ class _NodeInspector:
         user = entry.user[0] if entry.test_as_user and entry.user else ""
         need = Need(NeedKind.TEST, sh("{}", command), config)
         if why := self._why_not_tested(resource, tester, config, user):
-            return need._replace(unknown=why)
+            return need._replace(unchecked=why)
         result = self.world.on_node(isolation.run_isolated, command, user, self.hidden)
         if isinstance(result, Unknown):
-            return need._replace(unknown=result.why)
+            return need._replace(unchecked=result.why)
         need = _judge_test(need, result, needs)
         if any(map(_CONFIG_ERROR.search, need.lines)) and self._has_accepted(
             resource, tester, settings
         ):
             why = "the service runs with a configuration that its test rejects, so it has other options"
-            return need._replace(problem="", certain=False, unknown=why)
+            return need._replace(problem="", certain=False, unchecked=why)
         return need
 
     def _has_accepted(self, resource: Resource, tester: str, settings: list[ConfigSetting]) -> bool:
@@ -441,7 +441,7 @@ def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
     )
     if not certain and real != result.errors:
         return need._replace(
-            unknown="it needs the network or shared storage, which its sandbox lacks"
+            unchecked="it needs the network or shared storage, which its sandbox lacks"
         )
     return need._replace(problem="fails", certain=certain, lines=first_errors(real) or real)
 

@@ -204,7 +204,7 @@ class Need(NamedTuple):
     is in."""
     lines: tuple[str, ...] = ()
     """The evidence for the problem."""
-    unknown: str = ""
+    unchecked: str = ""
     """Why it could not be checked."""
     alternatives: tuple[str, ...] = ()
     """All paths that would do, if none of them exists."""
@@ -267,19 +267,19 @@ def start_obstacles(
         if need.kind is not NeedKind.PORT
     ]
     passes = any(
-        need.kind is NeedKind.TEST and not (need.problem or need.unknown) for need in needs
+        need.kind is NeedKind.TEST and not (need.problem or need.unchecked) for need in needs
     )
     obstacles = []
     for need in needs:
         other = known.get(need[:2], Need(need.kind, need.name))
-        differs = bool(name) and not (other.problem or other.unknown)
+        differs = bool(name) and not (other.problem or other.unchecked)
         # What only this node's configuration names may just look like a path. A test that passes decides.
         if passes and need.kind is NeedKind.FILE and need[:2] not in known:
             differs = False
         # The active node runs in spite of the same error.
-        certain = need.certain and not (other.unknown and other.lines == need.lines)
+        certain = need.certain and not (other.unchecked and other.lines == need.lines)
         is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
-        if need.unknown or (need.problem and (certain or differs)):
+        if need.unchecked or (need.problem and (certain or differs)):
             obstacles.append(StartObstacle(resource, target.node, need, name * differs))
         elif need.problem and need.kind is NeedKind.TEST:
             why = (
@@ -288,7 +288,7 @@ def start_obstacles(
                 else "it fails, but was not compared with the active node"
             )
             obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem="", unknown=why))
+                StartObstacle(resource, target.node, need._replace(problem="", unchecked=why))
             )
         elif is_account and need.value and other.value and need.value != other.value:
             problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"

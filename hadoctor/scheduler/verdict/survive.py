@@ -597,9 +597,9 @@ class _TakeoverChecker:
                 unchecked.append(f"'{resource}' would move to {node}, which was not examined")
             else:
                 for obstacle in self._obstacles(resource, node):
-                    if obstacle.need.unknown:
+                    if obstacle.need.unchecked:
                         unchecked.append(
-                            f"the test of '{resource}' on {node}: {obstacle.need.unknown}"
+                            f"the test of '{resource}' on {node}: {obstacle.need.unchecked}"
                         )
                     else:
                         obstacles.append(obstacle)

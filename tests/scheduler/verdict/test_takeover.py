@@ -8,8 +8,8 @@ from hadoctor.collect.probe import takeover
 from hadoctor.collect.probe.applications import LocalCluster
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.takeover import _NodeInspector
-from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import BoundPort, NeedKind, OutageCause
+from hadoctor.facts import Unknown, serialize
+from hadoctor.facts.node.applications import BoundPort, NeedKind, OutageCause, Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.scheduler import status
 from hadoctor.scheduler.simulate import Scheduler
@@ -41,7 +41,8 @@ def failover(folder, text, on_bob=lambda: None, attributes=()):
     readiness = {}
     for name in ("alice", "bob"):
         local = LocalCluster(cluster.pacemaker, state, name)
-        readiness[name] = _NodeInspector(ThisMachine(), local).readiness()
+        found = _NodeInspector(ThisMachine(), local).readiness()
+        readiness[name] = serialize.load(Readiness, serialize.dump(found))
         on_bob() if name == "alice" else None
     with Scheduler(60) as simulator:
         facts = cluster.facts.with_({ClusterState: state})
