@@ -42,3 +42,36 @@ def one_and_all(rounds: int) -> dict[str, float] | str:
             node.run("ethtool", "-K", "eth0", "tx", "off", check=True)
         with cluster.switch.delay("n1", 50):
             return found | in_turn({name + SLOW: run for name, run in runs.items()}, 3)
+
+
+WITH_TAKEOVER, WITHOUT_TAKEOVER = "diagnose --all", "the same, no standby checked"
+_WITHOUT_PROBE = (
+    "from hadoctor.collect.probe import takeover; takeover.PROBES = ();"
+    " import runpy; runpy.run_module('hadoctor', run_name='__main__')"
+)
+
+
+def takeover(rounds: int) -> dict[str, float] | str:
+    """The seconds on two healthy nodes with real services, with and without the checks of the standby."""
+    from tests.lab import available, service_layer, services
+    from tests.lab.cluster import CHECKOUT, Cluster
+    from tests.lab.plan import Plan
+
+    reason = available.why_not(full=True) or service_layer.why_not()
+    if reason is not None:
+        return reason
+    with Cluster(Plan(**services.options(services.NGINX, services.MARIADB))) as cluster:
+        node = cluster.nodes[0]
+
+        def wall(*start: str) -> float:
+            began, environment = time.monotonic(), {"PYTHONPATH": str(CHECKOUT)}
+            node.run(
+                node.python, *start, "diagnose", "--all", timeout=120, env=environment, check=True
+            )
+            return time.monotonic() - began
+
+        runs = {
+            WITH_TAKEOVER: lambda: wall("-m", "hadoctor"),
+            WITHOUT_TAKEOVER: lambda: wall("-c", _WITHOUT_PROBE),
+        }
+        return in_turn(runs, rounds)

@@ -263,6 +263,16 @@ def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
     ]
 
 
+def standby(_folder: Path, rounds: int) -> list[Aim]:
+    found = cluster.takeover(rounds)
+    if isinstance(found, str):
+        print(f"\nthe checks of the standby: not measured ({found})")
+        return []
+    table("two nodes with nginx and MariaDB", found, cluster.WITHOUT_TAKEOVER, "s     ")
+    added = found[cluster.WITH_TAKEOVER] - found[cluster.WITHOUT_TAKEOVER]
+    return [Aim("diagnose --all: seconds added by checking the standby", added, 1.5)]
+
+
 def first_release(folder: Path, rounds: int) -> list[Aim]:
     """No release may be slower than the first."""
     found = released.compare(folder, rounds)
@@ -292,6 +302,7 @@ PARTS = {
     "editor": in_editor,
     "diagnose": diagnose,
     "all-nodes": all_nodes,
+    "standby": standby,
     "bundle": support_bundle,
     "why": reasons,
     "plan": prediction,

@@ -68,6 +68,8 @@ def _correction(obstacle: StartObstacle) -> str:
     like = f", as on {obstacle.active}" if obstacle.active else ""
     if need.kind is NeedKind.TEST:
         return "correct what the test reports"
+    if need.kind is NeedKind.PORT and not need.value:
+        return f"configure that port, as {need.origin} does on {obstacle.active}"
     if need.kind is NeedKind.PORT:
         return f"stop and disable what listens on port {need.name}, or give it another port"
     if need.kind is NeedKind.ADDRESS:

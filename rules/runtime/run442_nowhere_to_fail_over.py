@@ -9,7 +9,7 @@ about the loss of each node, starting from the present status. A ping attribute,
 capacity can keep the resource off the remaining nodes.
 
 Lost quorum, fencing that cannot work, failures, leftover bans and broken replication have rules of their own. A
-resource that location constraints limit to some nodes is only mentioned with `-v`.
+resource that location constraints limit to some nodes is an info finding.
 
 ## When to ignore it
 
@@ -43,7 +43,9 @@ from hadoctor.thing import resources
 SEVERITIES = {OutageCause.OTHER: Severity.WARNING, OutageCause.INTENDED: Severity.INFO}
 
 
-@rule("RUN442", severity=Severity.WARNING, since="0.3", layer="resources", when=When.STATE)
+@rule(
+    "RUN442", severity=Severity.WARNING, since="0.3", layer="resources", when=When.STATE, noted=True
+)
 def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
     for failover in takeovers.failovers:
         for cause, severity in SEVERITIES.items():

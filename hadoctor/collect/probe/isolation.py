@@ -154,7 +154,7 @@ _ADDRESS = re.compile(r"(\d{1,3}(?:\.\d{1,3}){3})(?::\d+)?")
 
 
 class ConfigSetting(NamedTuple):
-    """A path, an account or an address in the configuration or the unit of a service."""
+    """A path, an account, an address or a port in the configuration or the unit of a service."""
 
     keyword: str
     """The word before the value, in lower case."""
@@ -206,6 +206,9 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
                     and "transp" not in line
                 ):
                     yield ConfigSetting("address", address.group(1), place)
+                port = re.fullmatch(r"(?:.*:)?(\d{1,5})", value)
+                if port and keyword in ("bind", "listen"):
+                    yield ConfigSetting("port", port.group(1), place)
                 yield from _path_settings(keyword, line, place)
     existing = [path for path in files if _inspect_path(path, "", hidden).kind == FILE]
     # A folder changes when a file is removed from it.

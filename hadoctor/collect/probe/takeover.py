@@ -350,7 +350,11 @@ class _NodeInspector:
     def _ports(
         self, resource: Resource, settings: list[ConfigSetting], bound: list[tuple[BoundPort, str]]
     ) -> Iterator[Need]:
-        """Yields the ports on which a running service listens. It needs them on a standby, too."""
+        """Yields the ports that a service's configuration names, and those on which it listens. The latter
+        have an address."""
+        yield from (
+            Need(NeedKind.PORT, port, place) for key, port, place in settings if key == "port"
+        )
         entry = self.entries[resource]
         programs = entry.processes or map(posixpath.basename, entry.binary)
         names = {name[:NAME_MAX] for name in programs}

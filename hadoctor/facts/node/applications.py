@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
 from typing import NamedTuple
 
@@ -200,8 +200,8 @@ class Need(NamedTuple):
     certain: bool = False
     """Whether the problem prevents a start even if the active node has it, too."""
     value: str = ""
-    """The ID of an account that owns shared files, the address of a port, or the shared folder that a file
-    is in."""
+    """The ID of an account that owns shared files, the address of a bound port, or the shared folder that a
+    file is in."""
     lines: tuple[str, ...] = ()
     """The evidence for the problem."""
     unchecked: str = ""
@@ -295,18 +295,28 @@ def start_obstacles(
             obstacles.append(
                 StartObstacle(resource, target.node, need._replace(problem=problem), name)
             )
-    for need in (need for need in compared_needs or () if need.kind is NeedKind.PORT):
-        # systemd listens on behalf of a service that it starts on demand.
-        users = (port for port in target.ports if port.process != "systemd")
-        if user := next((port for port in users if port.blocks(need.value, need.name)), None):
-            problem = f"is used by {user.process or 'another program'}"
-            obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem=problem), name)
-            )
+    for need in _port_problems(compared_needs or (), target.needs.get(resource, ()), target.ports):
+        obstacles.append(StartObstacle(resource, target.node, need, name))
     # A parameter and a configuration may name the same file, also as a program.
     unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
     kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
     yield from sorted(kept, key=lambda one: list(NeedKind).index(one.need.kind))
+
+
+def _port_problems(
+    active: Sequence[Need], target: Sequence[Need], bound: Sequence[BoundPort]
+) -> Iterator[Need]:
+    """Yields the ports on which a service listens on the active node, but would not on the target."""
+    ports = [need for need in active if need.kind is NeedKind.PORT]
+    configured = {need.name: need for need in ports if not need.value}
+    named = {need.name for need in target if need.kind is NeedKind.PORT}
+    for need in (need for need in ports if need.value):
+        # systemd listens on behalf of a service that it starts on demand.
+        users = (port.process for port in bound if port.blocks(need.value, need.name))
+        if (user := next((user for user in users if user != "systemd"), None)) is not None:
+            yield need._replace(problem=f"is used by {user or 'another program'}")
+        elif need.name in configured.keys() - named:
+            yield configured[need.name]._replace(problem="is not in its configuration")
 
 
 class OutageCause(Enum):

@@ -247,7 +247,7 @@ class _CopyReader:
         pacemaker: Pacemaker | None,
     ) -> None:
         self.id, self.resource, self.attributes = instances.id, resource, attributes
-        self.running = instances.nodes
+        self.pacemaker, self.running = pacemaker, instances.nodes
         self.primaries = [
             node
             for instance in instances.instances
@@ -319,11 +319,15 @@ class _CopyReader:
         return CopyState.CATCHING_UP, "it does not have all of the primary's data yet", name
 
     def _read_hana(self, known: Mapping[str, str]) -> _Reading:
-        name = f"hana_{self._parameter('SID').lower()}_sync_state"
-        if known.get(name) == "SFAIL":
+        prefix = f"hana_{self._parameter('SID').lower()}"
+        name = f"{prefix}_sync_state"
+        # Newer agents only have what the hook has reported for the node's site, as a cluster property.
+        hook = f"{prefix}_site_srHook_{known.get(f'{prefix}_site', '')}"
+        state = known.get(name) or setting_text(self.pacemaker and self.pacemaker.property(hook))
+        if state == "SFAIL":
             return CopyState.BROKEN, "it is not in sync with the primary (SFAIL)", name
         states = {"PRIM": CopyState.LATEST, "SOK": CopyState.FOLLOWS}
-        return states.get(known.get(name, ""), CopyState.UNKNOWN), "", name
+        return states.get(state, CopyState.UNKNOWN), "", name
 
     def _read_mysql(self, known: Mapping[str, str]) -> _Reading:
         """Reads the attribute for the addresses of readers. The score stays positive if replication stops.

@@ -173,7 +173,8 @@ def test_only_paths_accounts_and_addresses_are_read(tmp_path: Path) -> None:
     assert [setting[:2] for setting in settings][:-2] == [
         ("user", "www-data"),
         ("address", "10.0.0.9"),
+        ("port", "443"),
         ("crt", "/etc/ssl/a.pem"),
         ("ssl_key", "/etc/ssl/a.key"),
     ]
-    assert settings[2].place == f"{tmp_path}/sites/shop:1"
+    assert settings[3].place == f"{tmp_path}/sites/shop:1"

@@ -1,6 +1,9 @@
 """What happens when a node is lost, and whether the others can take over. The states come from the real
 scheduler, and the needs from the real files of this machine."""
 
+import socket
+from pathlib import Path
+
 import pytest
 
 from hadoctor.cli.cluster_input import read_cluster
@@ -130,3 +133,19 @@ def test_a_promotion(tmp_path, score, works):
 )
 def test_a_port_in_use(used, wanted, blocks):
     assert BoundPort(used, 80).blocks(wanted, "80") is blocks
+
+
+def test_a_port_that_the_standby_does_not_configure(files):
+    """This process listens in place of the service."""
+    program = Path("/proc/self/comm").read_text().strip()
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = str(server.getsockname()[1])
+        (files / "app.conf").write_text(f"listen {port};\n")
+
+        def on_bob():
+            server.close()
+            (files / "app.conf").write_text("listen 1;\n")
+
+        text = f"primitive app anything params binfile=/bin/{program} config={{0}}/app.conf; {HOME}"
+        (obstacle,) = failover(files, text, on_bob).obstacles
+    assert obstacle.need[:3] == (NeedKind.PORT, port, f"{files}/app.conf:1")
