@@ -556,8 +556,8 @@ def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Fact
 
     asked = [one for facts in nodes if isinstance(one := facts.get(ReplicaReports), ReplicaReports)]
     nodes = [
-        facts.with_({ReplicaReports: own.combined(asked)})
-        if isinstance(own := facts.get(ReplicaReports), ReplicaReports) and own.node
+        facts.with_({ReplicaReports: answer.combined(asked)})
+        if isinstance(answer := facts.get(ReplicaReports), ReplicaReports) and answer.node
         else facts
         for facts in nodes
     ]

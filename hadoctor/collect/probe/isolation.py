@@ -149,6 +149,7 @@ _WITHOUT_FILE = re.compile(
 _PATH = re.compile(
     r"""(?:([\w-]+)[\s=]+)?(?<![^\s="'])["']?((?:/[\w.@+-]+){2,20})/?(?=$|[\s"';,])"""
 )
+_KEYWORD = re.compile(r"[a-z][\w.-]{0,60}")
 _ACCOUNT = re.compile(r"[a-z_][\w.-]{0,31}")
 _ADDRESS = re.compile(r"(\d{1,3}(?:\.\d{1,3}){3})(?::\d+)?")
 
@@ -198,7 +199,8 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
                     yield ConfigSetting(keyword, value, place)
             elif keyword.startswith("["):
                 section = keyword
-            elif keyword and keyword[0] != ";" and not _WITHOUT_FILE.match(keyword):
+            # A line of a key in Base64 can look like a path, but has no value.
+            elif value and _KEYWORD.fullmatch(keyword) and not _WITHOUT_FILE.match(keyword):
                 address = _ADDRESS.fullmatch(value)
                 if (
                     address

@@ -8,6 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
 from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.collect.probe import isolation
@@ -16,6 +17,7 @@ from hadoctor.collect.probe.gather import Probe, optional
 from hadoctor.collect.probe.isolation import ConfigSetting, ConfigTest, PathState, is_below
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.routes import own_interfaces
+from hadoctor.collect.probe.tasks import file_excerpts
 from hadoctor.collect.probe.world import FOLDERS, NAME_MAX, Mounts, World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
@@ -40,15 +42,21 @@ RESOURCES_MAX, TESTS_MAX = 300, 8
 END_OF_TEST = "end-of-configuration"
 """A program without a test is given this unknown setting last. If it rejects that one, it has accepted all
 the others."""
+_GROUP_PARAMETER = "the parameter group"
 _LOG = re.compile(r"log(?!in)")
 _CREATED = re.compile(
     r"pid|stat[eus]|sock|(?<!b)lock|te?mp(?!l)|(?<!r)out|err(?!i|orfile)|link|cache|dump|info|run|snap"
+    r"|mount_points|lease|chrooted"
 )
 """Matches the names of settings for files that a service or its agent creates."""
 _WRITTEN = re.compile(r"data|^dir$")
 _PROGRAM = re.compile(r"bin(?!d)|^program$|exe|script")
 _VOLATILE = ("/run", "/var/run", "/var/lock", "/tmp", "/var/tmp", "/proc", "/sys", "/dev/shm")
-_CHECKED_PROGRAM = re.compile(rb"""(?m)^(?:\t| {0,4})check_binary "?([a-z][\w.-]{1,40})"?[ \t]*$""")
+_CHECKED_PROGRAM = rb"""^(?:\t| {0,4})check_binary "?[a-z][\w.-]{1,40}"?[ \t]*$"""
+"""Matches a line with which an agent always insists on a program."""
+_STATE_FILE = re.compile(
+    r"/var/(?:lib|spool|cache)/.*\.(?!(?:pem|crt|key|c\w*f\w*|sh|py|xml|[jw]ar|d)$)[a-z]+"
+)
 _LISTENER = re.compile(r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)".*)?$')
 _SANDBOX_ERROR = re.compile(
     r"(?i)host not found|(?:not|to) (?:resolve|connect)|name or service|getaddrinfo|network is"
@@ -202,10 +210,9 @@ class _NodeInspector:
         entry, agent = self.entries[resource], resource.agent
         assert agent is not None
         user = entry.user[0] if entry.user else ""
-        if agent.class_ in ("ocf", "lsb"):
-            folder = f"{OCF_FOLDER}/{agent.provider}" if agent.class_ == "ocf" else "/etc/init.d"
+        if script := _agent_path(resource):
             kind = NeedKind.AGENT if agent.class_ == "ocf" else NeedKind.PROGRAM
-            yield _Path(kind, (f"{folder}/{agent.type}",), agent.name, "", "x", certain=True)
+            yield _Path(kind, (script,), agent.name, "", "x", certain=True)
         if agent.class_ == "ocf":
             yield from (
                 _Path(NeedKind.PROGRAM, names, agent.name, "", "x")
@@ -223,20 +230,29 @@ class _NodeInspector:
             if value.startswith("/") and not value.startswith("/dev/"):
                 yield from _named_path(keyword, value, place, reader)
 
+    @cached_property
+    def _agent_scripts(self) -> dict[str, bytes]:
+        """Returns the lines in which the agents name the programs that they need, by the agent's path."""
+        paths = sorted({_agent_path(resource) for resource in self.resources} - {""})
+        return self._ask(file_excerpts, paths, 1 << 18, _CHECKED_PROGRAM)
+
     def _agent_paths(self, resource: Resource, user: str) -> Iterator[_Path]:
         """Yields the paths in the parameters of an OCF agent, and the programs that it insists on."""
         agent, metadata = resource.agent, resource.agent_metadata
         assert agent is not None
-        script = optional(self.world).read(f"{OCF_FOLDER}/{agent.provider}/{agent.type}", 1 << 18)
-        programs = [] if isinstance(script, Unknown) else _CHECKED_PROGRAM.findall(script)
-        names = [program.decode() for program in programs]
+        script = self._agent_scripts.get(_agent_path(resource), b"")
+        names = [program.decode() for program in re.findall(rb'check_binary "?([\w.-]+)', script)]
         if fstype := setting_text(resource.param("fstype")):
             names.append(f"mount.{fstype}")
         for name in names:
             alternatives = tuple(f"{folder}/{name}" for folder in FOLDERS)
             yield _Path(NeedKind.PROGRAM, alternatives, agent.name, "", "x")
         known = metadata.parameters.values() if metadata else ()
-        values = {parameter.name: parameter.default or "" for parameter in known}
+        # Most other defaults are files that the service writes.
+        inputs = (
+            one for one in known if _PROGRAM.search(one.name) or re.search("conf|cfg", one.name)
+        )
+        values = {parameter.name: parameter.default or "" for parameter in inputs}
         for setting in (setting for owner in resource.lineage for setting in owner.own_params.all):
             # A rule may give each node its own value.
             uncertain = setting.secret or resource.own_params.depends(setting.name)
@@ -307,7 +323,7 @@ class _NodeInspector:
         wanted: dict[Resource, list[Need]] = {}
         for resource, entry in self.entries.items():
             named = [("user", user, entry.name) for user in entry.user[:1]]
-            named += [("group", setting_text(resource.param("group")), "the parameter group")]
+            named += [("group", setting_text(resource.param("group")), _GROUP_PARAMETER)]
             named += (
                 setting for setting in settings[resource] if setting.keyword in ("user", "group")
             )
@@ -328,19 +344,21 @@ class _NodeInspector:
             # The number only matters for files that move between the nodes.
             before = prerequisites(self.pacemaker, resource)
             shares_files = any(is_agent(other, "ocf:heartbeat:Filesystem") for other in before)
-            return need._replace(value=str(id_) * shares_files)
+            # A user that only a configuration names, as for the workers of a web server, may own none.
+            is_own = need.name in self.entries[resource].user or need.origin == _GROUP_PARAMETER
+            return need._replace(value=str(id_) * (shares_files and is_own))
 
         return {one: [judged(one, need) for need in needs] for one, needs in wanted.items()}
 
     def _addresses(self, settings: list[ConfigSetting]) -> Iterator[Need]:
         """Yields the IPv4 addresses that a service binds, except those that the cluster moves."""
-        floating = {
-            setting.value for other in self.pacemaker.services for setting in other.own_params.all
-        }
         binds = [setting for setting in settings if setting.keyword == "address"]
         interfaces = own_interfaces(self.world) if binds else Unknown("")
         if isinstance(interfaces, Unknown):
             return
+        floating = {
+            setting.value for other in self.pacemaker.services for setting in other.own_params.all
+        }
         own = {str(address.literal) for address in interfaces.addresses}
         binds_any = optional(self.world).read("/proc/sys/net/ipv4/ip_nonlocal_bind") != b"0\n"
         for _, address, place in binds:
@@ -452,7 +470,7 @@ def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
 
 def _named_path(name: str, path: str, origin: str, user: str) -> Iterator[_Path]:
     """Yields what is needed of the path in a setting: the file itself, or the folder of a log."""
-    if is_below(path, _VOLATILE):
+    if is_below(path, _VOLATILE) or _STATE_FILE.fullmatch(path):
         return
     if _LOG.search(name) or path.endswith(".log"):
         yield _Path(NeedKind.FILE, (posixpath.dirname(path),), origin)
@@ -487,6 +505,15 @@ def _entry(resource: Resource) -> ServiceEntry:
         for name, paths in fields.items()
     }
     return entry._replace(**absolute)
+
+
+def _agent_path(resource: Resource) -> str:
+    """Returns the path of an OCF agent or an init script, or an empty string."""
+    agent = resource.agent
+    if agent is None or "/" in agent.name:
+        return ""
+    folder = {"ocf": f"{OCF_FOLDER}/{agent.provider}", "lsb": "/etc/init.d"}.get(agent.class_)
+    return f"{folder}/{agent.type}" if folder else ""
 
 
 def _unit(resource: Resource) -> str:

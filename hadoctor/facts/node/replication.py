@@ -323,7 +323,9 @@ class _CopyReader:
         name = f"{prefix}_sync_state"
         # Newer agents only have what the hook has reported for the node's site, as a cluster property.
         hook = f"{prefix}_site_srHook_{known.get(f'{prefix}_site', '')}"
-        state = known.get(name) or setting_text(self.pacemaker and self.pacemaker.property(hook))
+        state = known.get(name) or setting_text(
+            self.pacemaker.property(hook) if self.pacemaker else None
+        )
         if state == "SFAIL":
             return CopyState.BROKEN, "it is not in sync with the primary (SFAIL)", name
         states = {"PRIM": CopyState.LATEST, "SOK": CopyState.FOLLOWS}

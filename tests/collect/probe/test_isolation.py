@@ -164,6 +164,7 @@ def test_only_paths_accounts_and_addresses_are_read(tmp_path: Path) -> None:
     (tmp_path / "sites").mkdir()
     (tmp_path / "main.conf").write_text(
         "user www-data;\ninclude sites/*;\n# ssl_certificate /old/a.pem;\nrequirepass /top/secret\n"
+        "/MIIEvQ/IBADANBgkqhkiG9w0\n"
     )
     (tmp_path / "sites/shop").write_text(
         "bind 10.0.0.9:443 ssl crt /etc/ssl/a.pem\nlocation /api/v1 {\nssl_key = '/etc/ssl/a.key'\n"
