@@ -52,7 +52,9 @@ def check(
             paths,
             targets,
             unread,
-            SearchOptions(counted_kinds=config.counted, reads_uncounted_files=True, named=paths),
+            SearchOptions(
+                counted_kinds=config.counted, reads_uncounted_files=True, named_paths=paths
+            ),
         )
     ]
     if text is not None:

@@ -163,7 +163,7 @@ class Fixer:
             return subject
         path, kind = subject.source.name, subject.input.kind
         # `read` has the original bytes of a damaged file, for which `source` is the restored text.
-        data = subject.read or subject.source.file.data
+        data = subject.original_bytes or subject.source.file.data
         if subject.allows is allow_no_edit:
             self.lines.append(
                 f"{printable(path)}: not fixed: compressed files and files in another"

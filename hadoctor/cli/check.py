@@ -437,7 +437,10 @@ def _read_subjects(
     seen: set[str] = set()
     hook = options.pre_commit
     search = SearchOptions(
-        hook, config.counted, reads_uncounted_files=not hook, named=() if hook else options.paths
+        hook,
+        config.counted,
+        reads_uncounted_files=not hook,
+        named_paths=() if hook else options.paths,
     )
     for number, path in enumerate(options.paths):
         # A companion, such as the sbd or hosts file, is read together with its configuration.

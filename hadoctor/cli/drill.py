@@ -227,7 +227,11 @@ class _DrillRun(Dialogue):
     def _print_json(self, plan: DrillPlan, fields: dict[str, Any]) -> None:
         from hadoctor.report.drill import preview_object
 
-        preview = {"node": plan.node, "from": plan.own, "expected": preview_object(plan.expected)}
+        preview = {
+            "node": plan.node,
+            "from": plan.runs_on,
+            "expected": preview_object(plan.expected),
+        }
         print_json({**preview, **fields})
 
     def _say(self, text: str) -> None:
@@ -261,10 +265,10 @@ def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
     if isinstance(cluster, ClusterState):
         consequence = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
         yield f"if a resource doesn't stop in time, {consequence}"
-    # `plan.own` is the node on which hadoctor runs, and which would end the standby.
-    if plan.own != plan.node:
+    # `plan.runs_on` is the node on which hadoctor runs, and which would end the standby.
+    if plan.runs_on != plan.node:
         yield (
-            f"if '{plan.own}' fails during the test, '{plan.node}' stays on standby until you end that;"
+            f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
             f" to avoid this, run the drill on '{plan.node}'"
         )
 

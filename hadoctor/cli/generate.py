@@ -206,7 +206,7 @@ def _generate(
 
     if options.describe:
         _describe(description_text)
-    for lost in description_text.lost:
+    for lost in description_text.dropped_parts:
         print_text(printable(f"not kept: {lost}"), sys.stderr)
     cluster = _parse_description(description_text)
     generated = _generate_checked(cluster, options.allow, ask=answers is not None)
@@ -259,7 +259,7 @@ def _describe(description_text: DescriptionText) -> NoReturn:
 
     if description_text.path is not None:
         fail("--describe: a description is already given", Exit.USAGE)
-    for lost in description_text.lost:
+    for lost in description_text.dropped_parts:
         print(printable(f"# not kept: {lost}"))
     print(without_secrets(description_text.text), end="")
     sys.exit(Exit.CLEAN)
@@ -401,7 +401,7 @@ class DescriptionText(NamedTuple):
     """The description as TOML."""
     path: str | None = None
     """The file that the text comes from. Only then do line numbers mean something to the user."""
-    lost: tuple[str, ...] = ()
+    dropped_parts: tuple[str, ...] = ()
     """Parts of the existing cluster that are not kept."""
 
 
@@ -465,7 +465,7 @@ def _describe_existing(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         for program in ("corosync", "pacemaker", "crmsh")
         if getattr(targets, program).name != getattr(DEFAULTS, program).name
     }
-    return {**existing.data, **({"versions": versions} if versions else {})}, existing.lost
+    return {**existing.data, **({"versions": versions} if versions else {})}, existing.dropped_parts
 
 
 def _noting_unreadable(

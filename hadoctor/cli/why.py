@@ -132,7 +132,7 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         history, explanation.name if explanation else query.name, cluster
     )
     # Without an answer about the present, the logs must at least mention the name.
-    if isinstance(answer, Unknown) and not (past and (past.incident or past.named)):
+    if isinstance(answer, Unknown) and not (past and (past.incident or past.is_mentioned)):
         _give_up(answer, cluster, history, query)
     if isinstance(answer, Unknown) and not query.inputs:
         say(answer.why)
@@ -140,12 +140,13 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         report.write_json(query.name, explanation, past, sys.stdout)
     elif past:
         write_terminal(
-            report.past_lines(past, alone=not explanation), sys.stdout, color=use_color(color)
+            report.past_lines(past, in_full=not explanation), sys.stdout, color=use_color(color)
         )
     if explanation is None and not query.inputs:
         sys.exit(Exit.INPUT)
     if past and not (explanation or past.incident or past.history.complete):
         fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
+    # `well` means that the resource or node is as it should be.
     healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 

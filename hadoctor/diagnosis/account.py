@@ -523,7 +523,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
     member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    busy = state.at_work or any(resource.changing for resource in state.resources)
+    busy = state.at_work or any(resource.is_in_transition for resource in state.resources)
     incident = account.incident
     if incident and account.history and not busy:
         is_new = _seconds_since(incident.end, account.history, snapshots) < JUST_NOW
@@ -602,7 +602,7 @@ def _running_actions(
     actions = {
         (without_instance_number(resource.id), node): (_TASKS_BY_ROLE[resource.role], "")
         for resource in state.resources
-        if resource.changing
+        if resource.is_in_transition
         for node in resource.nodes
     }
     file = member.facts.get(PacemakerFile)

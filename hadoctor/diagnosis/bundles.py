@@ -268,7 +268,7 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
             facts[Membership] = status.membership()
         if state.dc and isinstance(facts[QuorumState], Unknown):
             facts[Quorate] = Quorate(state.quorate)
-    elif node.output("cibadmin_-Q", having="<node_state"):
+    elif node.output("cibadmin_-Q", required_text="<node_state"):
         facts[ClusterState] = Unknown("the CIB in the bundle is damaged or too large")
     if troubled(facts):
         facts[Changes] = call_or_unknown(lambda: recent_changes(node, world, node_snapshot))

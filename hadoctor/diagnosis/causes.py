@@ -78,11 +78,11 @@ def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     # other node is at fault.
     on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
     elsewhere = (
-        finding.named
+        finding.named_nodes
         and (on_peer or finding.role.shows & ON_NAMED_NODES)
         and not finding.role.compares_nodes
     )
-    return finding.named if elsewhere else finding.on
+    return finding.named_nodes if elsewhere else finding.on
 
 
 def _indirectness(
@@ -121,18 +121,18 @@ def _blames_named_node(root: LocatedFinding, roster: Roster) -> bool:
 
     That is so if several other nodes have the same trouble with that node. If ssh cannot reach the node
     either, weaker evidence is enough: one failed link, or packets that several other nodes drop."""
-    if len(root.named) != 1:
+    if len(root.named_nodes) != 1:
         return False
     shows, several = root.role.shows, len(root.on) > 1 and not root.role.compares_nodes
     if several and shows & PEER_SYMPTOMS:
         return True
     weak_evidence = shows == Condition.LINK_DOWN or (several and bool(shows & Condition.CUT_OFF))
-    return weak_evidence and root.named.isdisjoint(roster.asked)
+    return weak_evidence and root.named_nodes.isdisjoint(roster.asked)
 
 
 def _build_cause(root: LocatedFinding, consequences: list[LocatedFinding], roster: Roster) -> Cause:
     """Returns the cause for a root finding, with the nodes at fault and the nodes affected."""
-    blamed = root.named if _blames_named_node(root, roster) else _defect_nodes(root)
+    blamed = root.named_nodes if _blames_named_node(root, roster) else _defect_nodes(root)
     affected = root.on.union(*(consequence.on for consequence in consequences)) - blamed
     return Cause(
         root.reported._replace(on=roster.ordered(blamed), affects=roster.ordered(affected)),
@@ -321,7 +321,7 @@ def _prevents_fencing(finding: LocatedFinding) -> bool:
         # A network that is cut makes fencing fail only as one of many consequences.
         and not role.causes & UNOBSERVABLE
         and reported.severity is Severity.ERROR
-        and bool(finding.named or not _resource_names(finding))
+        and bool(finding.named_nodes or not _resource_names(finding))
     )
 
 
@@ -331,7 +331,7 @@ def _waits_for(symptom: LocatedFinding, blocker: LocatedFinding) -> bool:
     return bool(
         symptom is not blocker
         and symptom.role.shows & waiting
-        and symptom.named & (blocker.named or symptom.named)
+        and symptom.named_nodes & (blocker.named_nodes or symptom.named_nodes)
     )
 
 
@@ -419,14 +419,14 @@ def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
     separates = role.certain_effects & _SEPARATING or (
         is_measured(reported) and role.causes & _SEPARATING
     )
-    nodes = guess.on.union(guess.named, *(guess.paths.pairs if guess.paths else ()))
+    nodes = guess.on.union(guess.named_nodes, *(guess.paths.pairs if guess.paths else ()))
     links = _link_names(measured)
     return bool(
         separates
         and not reported.finding.by_exclusion
         and when_of(reported) in (When.NOW, When.STATE)
         and measured.on & nodes
-        and (not measured.named or not guess.named or measured.named <= nodes)
+        and (not measured.named_nodes or not guess.named_nodes or measured.named_nodes <= nodes)
         and (not links or links >= _link_names(guess))
     )
 
@@ -548,7 +548,7 @@ def _symptom_paths(symptom: LocatedFinding) -> frozenset[NodePath]:
     contains only the reporting node."""
     if symptom.paths:
         return symptom.paths.pairs
-    return frozenset(symptom.on | {name} for name in symptom.named) or frozenset({symptom.on})
+    return frozenset(symptom.on | {name} for name in symptom.named_nodes) or frozenset({symptom.on})
 
 
 def _causes_cutting(
@@ -573,8 +573,8 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
     """Returns whether `cause` can interrupt `path`, one of the paths of `symptom`."""
     if symptom.role.shows & Condition.QDEVICE_LOST:
         # Each node has its own connection to the quorum device.
-        return not cause.role.compares_nodes and cause.on <= symptom.named
-    if len(path) == 1 and not symptom.named:
+        return not cause.role.compares_nodes and cause.on <= symptom.named_nodes
+    if len(path) == 1 and not symptom.named_nodes:
         # The symptom names no other node, so a cause on any node may explain it.
         return True
     if cause.paths:
@@ -584,9 +584,9 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
         return path in cause.paths.pairs or (absent and path in cause.paths.separated)
     # A cause that names no peer cuts all paths of its node. One that names peers cuts only the paths to
     # them.
-    if cause.role.compares_nodes or not cause.named:
+    if cause.role.compares_nodes or not cause.named_nodes:
         return bool(cause.on & path)
-    return cause.on <= path and path - cause.on <= cause.named
+    return cause.on <= path and path - cause.on <= cause.named_nodes
 
 
 def _link_names(finding: LocatedFinding) -> set[str]:

@@ -264,7 +264,7 @@ class LocatedFinding(NamedTuple):
     role: CausalRole
     on: frozenset[str]
     """The node that reports the finding; for a comparison, the nodes that it blames."""
-    named: frozenset[str]
+    named_nodes: frozenset[str]
     """The nodes that the finding is about."""
     paths: Paths | None
     """The failing network paths, if the finding names any."""
@@ -335,7 +335,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             # A comparison blames the nodes that it names. If it names none, it blames the nodes that report
             # it if they are a minority, and otherwise all.
             minority = 2 * len(reporters[finding.key]) < len(all_nodes)
-            blamed = finding.named or (finding.on if minority else all_nodes)
+            blamed = finding.named_nodes or (finding.on if minority else all_nodes)
             placed[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
     return placed
 

@@ -219,7 +219,9 @@ def _with_covered_periods(log: NodeLog, text: str, now: float) -> NodeLog:
     scanner = Scanner(search_keys(), (0, 0), now)
     scanner.add(log.events[0].origin, [text.encode("utf-8", "replace")], now)
     scanned = sort_by_node([ScannedLog(scan, log.node) for scan in scanner.scans()], {}, now)
-    return log._replace(covered=tuple(period for node in scanned.nodes for period in node.covered))
+    return log._replace(
+        covered_periods=tuple(period for node in scanned.nodes for period in node.covered_periods)
+    )
 
 
 def _cluster_wide_content(part: ParsedPart) -> ParsedPart:

@@ -483,7 +483,7 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
     """Yields the questions for the scheduler, the most urgent first.
 
     If stopped resources wait for each other, the reason lies with the one at the start of the chain, which
-    `WaitFinder.firsts` finds. So only that one is asked about."""
+    `WaitFinder.root_blockers` finds. So only that one is asked about."""
     from hadoctor.facts.reasons import Question, WaitFinder
 
     stopped = {
@@ -491,7 +491,7 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
         for id_, state in stopped_resources(cluster).items()
         if id_ in pacemaker.resources
     }
-    firsts = WaitFinder(pacemaker, cluster).firsts(stopped)
+    firsts = WaitFinder(pacemaker, cluster).root_blockers(stopped)
     idle = [id_ for id_, state in stopped.items() if state.wanted]
     for state in by_resource(cluster):
         if state.unpromoted and state.wanted and state.id in pacemaker.resources:

@@ -139,7 +139,7 @@ class _UpgradeChecker:
         # The releases are marked as chosen by the user. Otherwise the fixed text could be recognised as one
         # for a newer release, and be checked against that.
         pinned = Targets(*(target._replace(origin="chosen") for target in today.targets))
-        fixed = today._replace(read=apply(source.data, list(fix.edits)))
+        fixed = today._replace(original_bytes=apply(source.data, list(fix.edits)))
         before, after = _read_again(today, pinned), _read_again(fixed, pinned)
         return bool(before and after and self._problems(after) <= self._problems(before))
 
@@ -156,7 +156,7 @@ def _read_again(subject: Subject, targets: Targets) -> Subject | None:
     """Returns a file, read for other releases, with all that is known about its node or folder."""
     if subject.source is None:
         return None
-    data = subject.read or subject.source.file.data
+    data = subject.original_bytes or subject.source.file.data
     new = from_bytes(
         subject.input.path, data, targets, subject.companion_folder, subject.input.kind
     )

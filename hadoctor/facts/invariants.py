@@ -422,7 +422,7 @@ def _resources(facts: Facts) -> Results:
         return
     reasons = _known(facts, Reasons) or Reasons()
     wanted, stopped = WantedState(pacemaker, cluster, reasons), stopped_resources(cluster)
-    roots = WaitFinder(pacemaker, cluster).firsts(stopped) if stopped else {}
+    roots = WaitFinder(pacemaker, cluster).root_blockers(stopped) if stopped else {}
     active = (item for item in by_resource(cluster) if item.nodes and not item.is_fencing)
     for item in (*stopped.values(), *active):
         root = stopped.get(roots.get(item.id, ""), item)
@@ -459,7 +459,7 @@ def _resource_fault(
         return None
     if not nodes and not wanted.may_be_down(Question(item.id)):
         return ("is not running", Severity.ERROR) if item.wanted else _UNMANAGED
-    if len(nodes) > 1 and not (item.first.copied or item.first.changing):
+    if len(nodes) > 1 and not (item.first.copied or item.first.is_in_transition):
         return f"is active on {listed(nodes)}", Severity.ERROR
     if not (nodes and item.first.copied and item.wanted):
         return None

@@ -49,7 +49,7 @@ class Reason(NamedTuple):
     summary: str
     words: str
     """A description of all the circumstances, beginning at the resource."""
-    ids: frozenset[str]
+    element_ids: frozenset[str]
     """The IDs of the constraints, tickets and settings involved."""
 
 
@@ -219,7 +219,7 @@ class WaitFinder:
                 return Wait(need, "not promoted" if self._runs(other.id) else "down")
         return None
 
-    def firsts(self, stopped: Collection[str]) -> dict[str, str]:
+    def root_blockers(self, stopped: Collection[str]) -> dict[str, str]:
         """Maps each stopped primitive to the stopped primitive at the start of its chain of dependencies,
         or to itself if it waits for none."""
         roots: dict[str, str] = {}
@@ -285,7 +285,7 @@ class WantedState:
         purpose, reasons = self.purposes.get(related_set, ""), self._reasons.of(question).reasons
         if purpose and reasons:
             intended = {item.id for item in self._pacemaker.constraints if _intended_reason(item)}
-            return purpose if any(reason.ids & intended for reason in reasons) else ""
+            return purpose if any(reason.element_ids & intended for reason in reasons) else ""
         return purpose
 
     def may_be_down(self, question: Question) -> bool:

@@ -84,7 +84,7 @@ class Subject(NamedTuple):
     """The scope of the rules that check it alone: COROSYNC, PACEMAKER or NODE."""
     source: Source | None = None
     """The text of the input itself, which fixes change."""
-    read: bytes | None = None
+    original_bytes: bytes | None = None
     """The original bytes of the file, if they were damaged and `source` is the restored text."""
     remarks: tuple[Remark, ...] = ()
     """The comments in the input that are addressed to hadoctor."""

@@ -37,7 +37,7 @@ class ImportedCluster(NamedTuple):
 
     data: dict[str, Any]
     """The description, as TOML data."""
-    lost: tuple[str, ...]
+    dropped_parts: tuple[str, ...]
     """The parts of the existing cluster that the description cannot keep."""
 
 

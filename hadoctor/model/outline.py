@@ -18,12 +18,12 @@ PROCESS_SECTION_PREFIX = "resources.process."
 
 class TreePosition(NamedTuple):
     """A node of the syntax tree. `parent_section` is the section that contains it, `path` the path of that
-    section (empty at the top level), and `place` the index of the node in it."""
+    section (empty at the top level), and `index_in_parent` the index of the node in it."""
 
     node: Node
     path: str
     parent_section: Section
-    place: int
+    index_in_parent: int
 
     @property
     def section_path(self) -> str:
@@ -35,7 +35,9 @@ class TreePosition(NamedTuple):
     def after(self) -> Node | None:
         """Returns the next node in the same section, if any."""
         siblings = self.parent_section.children
-        return siblings[self.place + 1] if self.place + 1 < len(siblings) else None
+        return (
+            siblings[self.index_in_parent + 1] if self.index_in_parent + 1 < len(siblings) else None
+        )
 
 
 def outline(document: Document) -> Iterator[TreePosition]:

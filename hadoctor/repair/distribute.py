@@ -378,7 +378,7 @@ class Proposal(NamedTuple):
     choice: Winner | NoChoice
     transfers: tuple[Transfer, ...] = ()
     manual: tuple[ManualTransfer, ...] = ()
-    unfit: tuple[Excluded, ...] = ()  # the nodes that must not get the file
+    excluded: tuple[Excluded, ...] = ()  # the nodes that must not get the file
     alternatives: tuple[tuple[Transfer, ...], ...] = ()
     """Without a choice: the transfers for each version that may be correct."""
 
@@ -444,7 +444,7 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
     return proposal._replace(
         transfers=tuple(copy for copy, why in obstacles.items() if not why),
         manual=tuple(ManualTransfer(copy, why) for copy, why in obstacles.items() if why),
-        unfit=tuple(copy for copy in copies if isinstance(copy, Excluded)),
+        excluded=tuple(copy for copy in copies if isinstance(copy, Excluded)),
     )
 
 

@@ -305,7 +305,7 @@ ABORT_TIMEOUT = 30.0
 
 class DrillPlan(NamedTuple):
     node: str
-    own: str
+    runs_on: str
     """The node that the drill runs on."""
     pacemaker: Pacemaker
     expected: DrillPreview
@@ -329,7 +329,7 @@ def local_node_name(world: World) -> str | Unknown:
 
 def replica_risks(plan: DrillPlan) -> tuple[list[str], list[str]]:
     """Returns the gate's objections, and the primaries that would not come back as replicas."""
-    prediction = Gate(local_access(plan.own, plan.targets), [plan.own]).drill(plan.node)
+    prediction = Gate(local_access(plan.runs_on, plan.targets), [plan.runs_on]).drill(plan.node)
     stay_down = (loss for loss in prediction.losses if loss.kind is LossKind.REPLICA)
     return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
@@ -467,7 +467,7 @@ class _Drill:
             failure for failure in settled.cluster.failures if failure not in cluster.failures
         )
         failures = with_failure_logs(
-            self.world, ClusterState("", failures=new), self.plan.own
+            self.world, ClusterState("", failures=new), self.plan.runs_on
         ).failures
         missing = explain_by_failures(
             explain_stopped(gone, settled.cluster, pacemaker),
@@ -479,7 +479,9 @@ class _Drill:
     def _gaps(self) -> Iterator[Gap]:
         completed = bool(self.outcome.away and not self.outcome.aborted)
         during = self._away.cluster if self._away else None
-        return self.meter.gaps(self._spans, completed, self.plan.own, self.before.cluster, during)
+        return self.meter.gaps(
+            self._spans, completed, self.plan.runs_on, self.before.cluster, during
+        )
 
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems

@@ -141,7 +141,7 @@ def distribution_document(proposal: Proposal) -> Lines:
         )
     else:
         yield _distribution_line("warning", f"hadoctor does not choose: {choice.why}")
-    for unfit in proposal.unfit:
+    for unfit in proposal.excluded:
         yield _distribution_line("warning", f"not for {unfit.node}: {unfit.why}")
     yield []
     for transfer in proposal.transfers:
@@ -285,7 +285,7 @@ def distribution_object(proposal: Proposal) -> dict[str, Any]:
         "by_hand": [
             {**_transfer_object(transfer), "why": why} for transfer, why in proposal.manual
         ],
-        "left_out": [unfit._asdict() for unfit in proposal.unfit],
+        "left_out": [unfit._asdict() for unfit in proposal.excluded],
         "alternatives": [
             [*map(_transfer_object, transfers)] for transfers in proposal.alternatives
         ],

@@ -23,7 +23,7 @@ class PastIncident(NamedTuple):
     history: History
     incident: Incident | None
     """The last incident that concerned the resource or node."""
-    named: bool
+    is_mentioned: bool
     """Whether the logs mention the name at all."""
 
 
@@ -52,13 +52,13 @@ def lines(answer: WhyAnswer) -> Iterator[Line]:
     yield from (_line(0, note) for note in answer.notes)
 
 
-def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
-    """Yields the last incident that concerned the resource or node. `alone` says that there is no answer
+def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
+    """Yields the last incident that concerned the resource or node. `in_full` says that there is no answer
     about the present state, so that the incident is shown in full."""
     from hadoctor.report.history import terminal, words
 
     history, incident, _ = past
-    yield from [[]] * (not alone)
+    yield from [[]] * (not in_full)
     if incident is None and not history.last:
         # Saved facts have a few events, but do not cover any period.
         yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
@@ -67,7 +67,7 @@ def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
         yield _line(0, f"found no incident about it, but did not understand all of {logs}", "dim")
     elif incident is None:
         yield _line(0, f"no incident concerned it in {words.describe_logs(history)}", "dim")
-    elif alone:
+    elif in_full:
         yield from terminal.full_incident(incident, history)
     else:
         yield _line(

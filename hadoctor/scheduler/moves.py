@@ -148,7 +148,7 @@ def explain_stopped(
         for name, id_ in _merge_members(down_resources, pacemaker).items()
     }
     # For each resource, this is the stopped resource that it waits for in the end, or else itself.
-    blockers = WaitFinder(pacemaker, state).firsts(down_resources)
+    blockers = WaitFinder(pacemaker, state).root_blockers(down_resources)
     # A resource that waits for another stopped resource has no reason of its own.
     independent = [
         question

@@ -104,8 +104,7 @@ def unknown_section(corosync: Corosync) -> Findings:
 def _nested_in_node_finding(place: TreePosition, section: Section) -> Finding:
     later_keys = [
         child.key_span
-        # `place.place` is the index in the parent section.
-        for child in place.parent_section.children[place.place + 1 :]
+        for child in place.parent_section.children[place.index_in_parent + 1 :]
         if isinstance(child, Pair)
     ]
     return Finding(

@@ -62,8 +62,11 @@ def section_without_name(corosync: CorosyncFile) -> Findings:
         if not isinstance(section, Section) or section.name_start != section.name_end:
             continue
         # COR003 reports a name on the line above, and COR002 reports text after the brace.
-        # `place.place` is the index in the parent section.
-        above = place.parent_section.children[place.place - 1] if place.place else None
+        above = (
+            place.parent_section.children[place.index_in_parent - 1]
+            if place.index_in_parent
+            else None
+        )
         if isinstance(above, Junk) or section.head_span.line in lines_with_text:
             continue
         yield Finding(

@@ -65,7 +65,7 @@ def find_blocked_discovery(
                     judge(ruleset, packet) for packet in packets if packet.direction is direction
                 ]
                 rule = results[0].verdict.rule
-                if rule and all(result.standing is Passage.BLOCKED for result in results):
+                if rule and all(result.passage is Passage.BLOCKED for result in results):
                     blocked.setdefault(direction, []).append((rule, connection.label))
     for direction, blocks in blocked.items():
         yield BlockedDiscovery(

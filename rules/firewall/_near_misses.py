@@ -36,7 +36,7 @@ MAX_PORT_RANGE = 64
 class NearMiss(NamedTuple):
     """A rule that accepts another protocol or port than the cluster uses."""
 
-    standing: Passage
+    passage: Passage
     """What happens to the cluster's packets: they are blocked, or allowed only as replies."""
     cluster_port: str
     """The protocol and port that the cluster uses, such as `udp/5407`."""
@@ -60,7 +60,7 @@ def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterat
     seen: set[tuple[str, str, int]] = set()
     for packet in incoming:
         result = judge(ruleset, packet)
-        standing = result.standing
+        standing = result.passage
         if standing not in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) or _blocks_on_purpose(
             result.verdict.rule
         ):

@@ -16,7 +16,7 @@ from ._near_misses import NearMiss
 
 
 def obstacle_message(obstacle: FirewallObstacle) -> str:
-    if obstacle.standing is Passage.ONLY_AS_REPLY:
+    if obstacle.passage is Passage.ONLY_AS_REPLY:
         return f"no rule accepts {obstacle.description}, except as replies"
     return f"the firewall blocks {obstacle.description}"
 

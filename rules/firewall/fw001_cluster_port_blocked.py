@@ -105,7 +105,7 @@ def cluster_port_blocked(
         yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
         at = obstacle_evidence(obstacle, rules)
-        if obstacle.standing is Passage.UNKNOWN:
+        if obstacle.passage is Passage.UNKNOWN:
             # The rule cannot be evaluated. It is reported only if the cluster has an outage that it could
             # explain.
             outage = (
@@ -127,7 +127,7 @@ def cluster_port_blocked(
                 )
             else:
                 yield Unchecked(f"whether a rule blocks {obstacle.description}: {obstacle.why}", at)
-        elif obstacle.standing is Passage.ONLY_AS_REPLY:
+        elif obstacle.passage is Passage.ONLY_AS_REPLY:
             yield Finding(
                 obstacle_message(obstacle),
                 at,

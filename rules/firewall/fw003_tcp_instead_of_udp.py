@@ -77,7 +77,7 @@ def tcp_instead_of_udp(corosync: Corosync, crossing: FirewallContext) -> Finding
                 f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
-                severity=None if miss.standing is Passage.BLOCKED else Severity.WARNING,
+                severity=None if miss.passage is Passage.BLOCKED else Severity.WARNING,
                 about=near_miss_things(miss, corosync),
                 data=miss,
             )

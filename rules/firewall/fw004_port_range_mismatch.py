@@ -79,7 +79,7 @@ def port_range_mismatch(corosync: Corosync, crossing: FirewallContext) -> Findin
                 f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
-                severity=None if miss.standing is Passage.BLOCKED else Severity.WARNING,
+                severity=None if miss.passage is Passage.BLOCKED else Severity.WARNING,
                 about=near_miss_things(miss, corosync),
                 data=miss,
             )

@@ -95,7 +95,7 @@ def helper_port_blocked(
         dlm=any(resource.agent == "ocf:pacemaker:controld" for resource in resources),
     )
     for obstacle in obstacles_for(crossing.rules, packets):
-        if obstacle.standing is Passage.BLOCKED:
+        if obstacle.passage is Passage.BLOCKED:
             yield Finding(
                 f"the firewall blocks {obstacle.description} ({obstacle.service})",
                 obstacle_evidence(obstacle, crossing.rules),

@@ -89,7 +89,7 @@ def ntp_blocked(clock: Clock, crossing: FirewallContext, interfaces: Interfaces)
     blocked = [
         obstacle
         for obstacle in obstacles_for(crossing.rules, requests)
-        if obstacle.standing is Passage.BLOCKED
+        if obstacle.passage is Passage.BLOCKED
     ]
     if sum(len(obstacle.packets) for obstacle in blocked) == len(requests):
         for obstacle in blocked:

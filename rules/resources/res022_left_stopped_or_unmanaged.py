@@ -117,7 +117,7 @@ def left_stopped_or_unmanaged(
             f"; '{resource.id}' would not start without that either: {reason.words}"
             for resource in (affected if state is STOPPED else ())
             for reason in reasons.of(Question(resource.id)).reasons
-            if "target-role" not in reason.ids
+            if "target-role" not in reason.element_ids
         )
         why += next(other_reasons, "")
         yield Finding(

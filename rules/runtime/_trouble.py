@@ -209,12 +209,12 @@ class ResourceTrouble(NamedTuple):
 
 
 def find_troubles(
-    cluster: ClusterState, *states: TroubleKind, fencing: bool = False
+    cluster: ClusterState, *states: TroubleKind, of_fence_devices: bool = False
 ) -> Iterator[ResourceTrouble]:
-    """Yields the resources that are in one of these states. With `fencing`, yields the fence devices
+    """Yields the resources that are in one of these states. With `of_fence_devices`, yields the fence devices
     instead."""
     for instances in by_resource(cluster):
-        if instances.is_fencing == fencing:
+        if instances.is_fencing == of_fence_devices:
             state = _classify(instances, cluster)
             if state in states:
                 # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.

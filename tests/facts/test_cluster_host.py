@@ -55,7 +55,7 @@ def test_a_name_is_an_address() -> None:
     assert known.names == {"bob-ring": parse("10.0.0.2")}
     assert list(known.interfaces_to_peers.values()) == ["eth0"]
     assert unresolved_names(corosync(), known) == ()
-    assert {str(p.other) for p in packets(corosync(), known)} == {"10.0.0.2"}
+    assert {str(p.peer_address) for p in packets(corosync(), known)} == {"10.0.0.2"}
 
 
 def test_a_name_that_nobody_knows() -> None:

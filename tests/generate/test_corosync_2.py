@@ -138,6 +138,6 @@ def test_an_existing_cluster_keeps_its_transport(transport, tmp_path):
     (tmp_path / "corosync.conf").write_text(conf.replace("udpu", transport))
     targets = DEFAULTS.with_("corosync", "2.4")
     found = start_from(subjects([str(tmp_path)], targets), targets.corosync)
-    assert not [one for one in found.lost if "transport" in one or "encrypt" in one]
+    assert not [one for one in found.dropped_parts if "transport" in one or "encrypt" in one]
     more = {"fencing": {"agent": "none"}, "versions": {"corosync": "2.4"}}
     assert read(toml(found.data | more)).transport == transport

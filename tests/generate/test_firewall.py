@@ -43,7 +43,7 @@ def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
             *other_service_packets(corosync, host, pcsd=pcsd, dlm=False),
         ]
         assert sent
-        assert {judge(rules, one).standing for one in sent} == {Passage.OPEN}
+        assert {judge(rules, one).passage for one in sent} == {Passage.OPEN}
         assert list(accepted_from_anywhere(rules, sent)) == []
 
 

@@ -57,7 +57,7 @@ def test_the_tutorial() -> None:
         ],
         "addresses": [{"name": "virtual_public_ip", "ip": "1.0.0.3"}],
     }
-    assert any("cluster-2" in one for one in found.lost)
+    assert any("cluster-2" in one for one in found.dropped_parts)
 
 
 @pytest.mark.slow
@@ -76,7 +76,7 @@ def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
         one.setdefault("services", [])
     second = generate(read(toml(again)))
     for name in ("corosync.conf", "cluster.crm", "hosts", "cluster.pcs.sh"):
-        assert second.files[name] == first.files[name], (seed, name, found.lost)
+        assert second.files[name] == first.files[name], (seed, name, found.dropped_parts)
 
 
 def test_names_and_settings(tmp_path: Path) -> None:
@@ -88,7 +88,7 @@ def test_names_and_settings(tmp_path: Path) -> None:
         {"name": "one.example", "id": 7, "addresses": ["10.0.0.1"]},
         {"name": "node2", "id": 9, "addresses": ["10.0.0.2"]},
     ]
-    told = "\n".join(found.lost)
+    told = "\n".join(found.dropped_parts)
     assert "'a name with blanks'" in told
     assert "totem.token 5000" in told
     assert "unencrypted traffic" in told
@@ -98,7 +98,7 @@ def test_an_address_that_nothing_tells(tmp_path: Path) -> None:
     (tmp_path / "corosync.conf").write_text(CONF)
     found = started(tmp_path)
     assert found.data["nodes"][0]["addresses"] == []
-    assert "the address of 'one.example': cannot be resolved here" in found.lost
+    assert "the address of 'one.example': cannot be resolved here" in found.dropped_parts
 
 
 def test_what_is_no_floating_address(tmp_path: Path) -> None:
@@ -118,7 +118,7 @@ def test_what_is_no_floating_address(tmp_path: Path) -> None:
     assert (address["name"], address["group"], address["prefix"]) == ("vip", "all", 24)
     assert address["services"] == [{"name": "web", "agent": "ocf:heartbeat:nginx"}]
     assert found.data["fencing"] == {"agent": "fence_xvm", "nodes": {"a": {}}}
-    told = "\n".join(found.lost)
+    told = "\n".join(found.dropped_parts)
     for words in (
         *("resource 'fs'", "order in group 'all'", "lvs_support true", "migration-threshold 2"),
         *("fence device 'st-all'", "name of fence device 'st-a'", "pcmk_host_check"),
@@ -154,6 +154,6 @@ def test_a_switch_that_is_written_anew(release: str, name: str, tmp_path: Path) 
     (tmp_path / "web.crm").write_text(f"property {name}=true placement-strategy=balanced\n")
     found = start_from(subjects([str(tmp_path)], DEFAULTS.with_("pacemaker", release)))
     assert isinstance(found, ImportedCluster)
-    assert [one for one in found.lost if one.startswith("property")] == [
+    assert [one for one in found.dropped_parts if one.startswith("property")] == [
         "property placement-strategy balanced"
     ]

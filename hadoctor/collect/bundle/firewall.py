@@ -85,7 +85,9 @@ def _iptables_save_text(node: CollectedNode, family: str, nft_text: str) -> str:
     lines: list[str] = []
     for table in ("raw", "mangle", "nat", "filter"):
         default = "|-vnxL" if table == "filter" else ""
-        if text := node.output(f"{family}tables_(-t_{table}_-nvL{default})", having="Chain "):
+        if text := node.output(
+            f"{family}tables_(-t_{table}_-nvL{default})", required_text="Chain "
+        ):
             lines += [f"*{table}", *_convert_chains(text), "COMMIT"]
     # The listing does not say which variant of iptables printed it. iptables-nft did if nft shows the same
     # tables, with chains such as INPUT or ufw-input. `model.firewall.iptables` takes rules without this

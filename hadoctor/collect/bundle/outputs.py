@@ -121,7 +121,9 @@ _MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
 
 def processes(node: CollectedNode) -> Iterator[ProcessInfo]:
     """Yields the processes in the recorded output of ps, without zombies."""
-    text = node.output("ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", having="PID")
+    text = node.output(
+        "ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", required_text="PID"
+    )
     head, *lines = (text or "").strip().split("\n")
     # The start time has five words (`Mon Mar 3 10:00:00 2025`), so its heading is padded to five columns.
     columns = head.replace("STARTED", "STARTED . . . .").split()
@@ -202,7 +204,9 @@ _STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
 
 
 def addresses_json(node: CollectedNode) -> str | None:
-    return ip_addr_to_json(node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or "")
+    return ip_addr_to_json(
+        node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", required_text=" mtu ") or ""
+    )
 
 
 def ip_addr_to_json(text: str) -> str | None:
@@ -248,7 +252,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     if not isinstance(address, Literal):
         return None
     recorded = IPV4_TABLE if address.family == 4 else IPV6_TABLE
-    table = node.output(*recorded.other_names, having=recorded.having)
+    table = node.output(*recorded.other_names, required_text=recorded.required_text)
     rules = node.output(r"ip_(-4_)?rule.*" if address.family == 4 else r"ip_-6_rule.*")
     if not table or not rules or not all(map(_STANDARD_RULE.fullmatch, rules.strip().splitlines())):
         return None
@@ -279,7 +283,7 @@ class RecordedUnits:
     files."""
 
     def __init__(self, node: CollectedNode) -> None:
-        listed = node.output("systemctl_.*list-unit-files", having=".service") or ""
+        listed = node.output("systemctl_.*list-unit-files", required_text=".service") or ""
         self._files = read_unit_files(listed).states
         self._loaded = {
             name: block

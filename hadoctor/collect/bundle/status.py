@@ -127,7 +127,7 @@ class CibStatus:
                 and (score(constraint.get("score") or "") or 0) < 0
             ),
             pending=pending,
-            unfit=tuple(failure for _, history in histories for failure in history.unfit),
+            unfit=tuple(failure for _, history in histories for failure in history.failed_probes),
             at_work=bool(pending) and not all(resource.active for resource in resources),
             attributes=relevant_attributes(
                 Attribute(node.name, *pair)
@@ -380,7 +380,7 @@ class ResourceHistory(NamedTuple):
     """The failure from which the resource has not recovered."""
     failures: tuple[Failure, ...] = ()
     """The latest failures, including those from which the resource has recovered."""
-    unfit: tuple[Failure, ...] = ()
+    failed_probes: tuple[Failure, ...] = ()
     """The failed probe that keeps the resource off this node, if there is one; see UNFIT_CODES."""
     pending: bool = False
     """Whether an operation has no result yet."""
@@ -431,7 +431,7 @@ def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> Res
     probe = monitor and not result.interval
     if probe and result.code in UNFIT_CODES:
         unfit = Failure(result.resource, "probe", result.node, result.code, result.meaning)
-        return state._replace(role="Stopped", unfit=(unfit,))
+        return state._replace(role="Stopped", failed_probes=(unfit,))
     good_codes = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
     if result.code not in good_codes or result.status != "complete":
         promoted = result.code in (PROMOTED, FAILED_PROMOTED) or result.task == "promote"

@@ -111,12 +111,17 @@ class CollectedNode(NamedTuple):
     cleaned: bool = False
     """Whether `sos clean` has replaced the names and addresses."""
 
-    def output(self, *patterns: str, having: str = "") -> str | None:
-        """Returns the first output whose name matches one of the patterns and that contains `having`.
+    def output(self, *patterns: str, required_text: str = "") -> str | None:
+        """Returns the first output whose name matches one of the patterns and that contains `required_text`.
 
-        `having` distinguishes an answer from an error message, as exit codes are rarely recorded."""
+        `required_text` distinguishes an answer from an error message, as exit codes are rarely recorded."""
         return next(
-            (text for pattern in patterns for text in self.all_outputs(pattern) if having in text),
+            (
+                text
+                for pattern in patterns
+                for text in self.all_outputs(pattern)
+                if required_text in text
+            ),
             None,
         )
 

@@ -125,11 +125,11 @@ class BundleWorld(DirectWorld):
         # First the commands whose recordings the probes declare in their READS; see `gather.Recorded`.
         for entry in declared("READS"):
             if isinstance(entry, Recorded) and entry.line == line:
-                text = node.output(*output_names(entry), having=entry.having)
+                text = node.output(*output_names(entry), required_text=entry.required_text)
                 return PlainOutput(0, text, "") if entry.plain and text is not None else text
         match command:
             case ["corosync-cmapctl", "-m", "stats", *prefixes]:
-                text = node.output("corosync-cmapctl_-m_stats", having=") = ")
+                text = node.output("corosync-cmapctl_-m_stats", required_text=") = ")
                 return text and "\n".join(
                     row for row in text.splitlines() if row.startswith(tuple(prefixes))
                 )

@@ -105,7 +105,7 @@ def with_alteration_finding(
         }
     return subject._replace(
         facts=subject.facts.with_(known),
-        read=file.data,
+        original_bytes=file.data,
         allows=lambda edit: edit.span.source is file,
     )
 

@@ -51,7 +51,7 @@ def read_configuration(
         return subject
     # `model/crm/session.py` drops colour codes wherever they are. The offsets in its text then differ from
     # those in the file, as they do for a compressed file, so no edit can be applied.
-    shifted = subject.read is None and subject.source.file.data != recognised.data
+    shifted = subject.original_bytes is None and subject.source.file.data != recognised.data
     return subject._replace(allows=allow_no_edit) if shifted or recognised.compressed else subject
 
 

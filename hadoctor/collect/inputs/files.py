@@ -148,7 +148,7 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     elif subject.source is None or subject.saved or kind not in NOTATIONS or kind == CIB:
         return None
     else:
-        data = stdin or subject.read or subject.source.file.data
+        data = stdin or subject.original_bytes or subject.source.file.data
     if not isinstance(data, bytes) or len(data) > PASTED_MAX or describe_binary(data):
         return None
     text = Source(path, data)
@@ -222,7 +222,7 @@ def _read_selected(
             else:
                 yield from _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
 
-    named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
+    named = {os.path.realpath(path) for path in search.named_paths if os.path.isfile(path)}
     optional, unlikely = [], {}
     # Both flags are statements about the whole folder. A pre-commit hook passes only some of its files, so
     # they are false there.
@@ -245,7 +245,7 @@ def _read_selected(
             yield from read(chosen.path)
         elif why := skip_reason(chosen.path, root):
             unlikely[chosen] = why
-        elif chosen.kind:
+        elif chosen.optional_kind:
             optional.append(chosen)
         else:
             for subject in read_counted(chosen):
@@ -256,17 +256,19 @@ def _read_selected(
         *(folders.COUNTED_IF_ALONE if has_no_file_of_release_0_1 else ()),
     }
     for chosen in optional:
-        if chosen.kind in kinds or search.reads_uncounted_files:
+        if chosen.optional_kind in kinds or search.reads_uncounted_files:
             for subject in _read_optional(
-                chosen, read_chosen(chosen), unread, counts=chosen.kind in kinds
+                chosen, read_chosen(chosen), unread, counts=chosen.optional_kind in kinds
             ):
                 nothing_read = False
                 yield subject
         elif chosen.is_certainly_configuration:
-            what = "a " + chosen.kind.removesuffix("s")
-            unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
+            what = "a " + chosen.optional_kind.removesuffix("s")
+            unread.append(
+                Unread(chosen.path, f"{what}; to check it: --count {chosen.optional_kind}")
+            )
     for chosen, why in unlikely.items():
-        if nothing_read and not chosen.kind:
+        if nothing_read and not chosen.optional_kind:
             # Read it anyway. Otherwise a folder that passed with hadoctor 0.1 would now fail, because it
             # would have no configuration.
             yield from read_counted(chosen)
@@ -277,7 +279,7 @@ def _read_selected(
 def _with_heuristics(subject: Subject, chosen: ChosenFile) -> Subject:
     """Adds the assumptions of `script_heuristics`, unless the file is a configuration by its name, saved
     facts or a file in uidgid.d."""
-    named = not chosen.kind and notation_by_name(os.path.basename(chosen.path))
+    named = not chosen.optional_kind and notation_by_name(os.path.basename(chosen.path))
     if named or subject.saved or subject.source is None or subject.input.kind == "uidgid.d":
         return subject
     from hadoctor.collect.inputs.heuristics import script_heuristics
@@ -349,8 +351,8 @@ def _is_notes(subject: Subject) -> bool:
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
     """Returns whether only some lines suggest that the whole file is crm text."""
-    if chosen.kind != folders.TEMPLATE_FILES:
-        return chosen.kind == folders.CONFIGURATIONS
+    if chosen.optional_kind != folders.TEMPLATE_FILES:
+        return chosen.optional_kind == folders.CONFIGURATIONS
     plain = subject.source is not None and subject.source.file is subject.source
     return plain and not notation_by_name(os.path.splitext(os.path.basename(chosen.path))[0])
 
@@ -376,6 +378,6 @@ def _read_optional(
         elif counts and subject.kind != "unknown":
             yield subject
         elif subject.kind != "unknown" or (
-            chosen.is_certainly_configuration and chosen.kind not in _MAY_ONLY_QUOTE
+            chosen.is_certainly_configuration and chosen.optional_kind not in _MAY_ONLY_QUOTE
         ):
             unread.append(Unread(subject.path, subject.error))

@@ -60,7 +60,7 @@ class SearchOptions(NamedTuple):
     """The kinds of files that the user has asked to count as well."""
     reads_uncounted_files: bool = False
     """Also read the files that do not count, instead of only listing them."""
-    named: Collection[str] = ()
+    named_paths: Collection[str] = ()
     """The paths of the whole run. A file among them counts, even if a folder has it too."""
 
 
@@ -157,7 +157,7 @@ class ChosenFile(NamedTuple):
     """A file to read."""
 
     path: str
-    kind: str = ""
+    optional_kind: str = ""
     """One of `KINDS`; empty if it always counts."""
     notation: str = ""
     """The notation in which release 0.1 read it, if it did."""

@@ -126,7 +126,7 @@ class FolderHeuristics:
         # corosync-udpu.conf next to a corosync.conf is probably an alternative to it. With a digit, as in
         # corosync.conf.node2, it is rather the file of another node.
         variant = chosen.notation == CONF and name != CONF and not re.search(r"\d", name)
-        if chosen.kind or (variant and os.path.lexists(plain)):
+        if chosen.optional_kind or (variant and os.path.lexists(plain)):
             yield Assumption(_IF_USED_TOGETHER, spans_files)
         # The dot makes the name of a folder such as `backup` look like the ending of a copy.
         elif copies := {folder for folder in parents if COPY_NAME.search(f".{folder}")}:
@@ -139,11 +139,11 @@ def _assumptions_by_kind(
     """Yields the assumptions for this kind of file. The less is known about how a text is used, the more of
     its findings depend on one."""
     printed = subject.input.kind in (CIB, PCS_CONFIG)
-    is_document = chosen.kind == folders.DOCUMENTS
+    is_document = chosen.optional_kind == folders.DOCUMENTS
     is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
     # Nothing is assumed about a file that always counts, or about what a program has printed, unless it is
     # a template. Printed text in a document may have been edited.
-    if not is_template and (not chosen.kind or (printed and not is_document)):
+    if not is_template and (not chosen.optional_kind or (printed and not is_document)):
         return
     # If PCM271 finds the syntax of pcs 0.9, the other findings that only say that the text is for Pacemaker
     # 1 would repeat it.
@@ -158,7 +158,7 @@ def _assumptions_by_kind(
         "unless it is for another release", lambda _code, _finding: True, of_release=True
     )
     if is_document or (
-        chosen.kind == folders.SCRIPTS
+        chosen.optional_kind == folders.SCRIPTS
         and not is_script(file)
         and re.search(_LINE_WITHOUT_COMMAND, file.text)
     ):
@@ -170,7 +170,7 @@ def _assumptions_by_kind(
     yield Assumption(
         _IF_USED_AS_IS, lambda code, finding: not _is_wrong_in_any_script(code, finding)
     )
-    if chosen.kind == folders.CONFIGURATIONS:
+    if chosen.optional_kind == folders.CONFIGURATIONS:
         # Only its content says that it is a configuration at all.
         yield Assumption(_IF_USED_AS_IS, lambda _, finding: finding.reach is Reach.STATEMENT)
 
@@ -322,7 +322,7 @@ def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Ite
     printed = subject.input.kind in (CIB, PCS_CONFIG) and not embedded.has_markup(file)
     plain = notation_by_name(name) or name.endswith(_PLAIN_SUFFIXES) or ".conf" in name
     if printed or (
-        plain and chosen.kind != folders.TEMPLATE_FILES and not embedded.container(file)
+        plain and chosen.optional_kind != folders.TEMPLATE_FILES and not embedded.container(file)
     ):
         return
 
@@ -350,9 +350,9 @@ def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Ite
     )
     yield heuristic("the text has several versions of a resource", _creates_resource_twice)
     yield heuristic("the commands only operate the cluster", _is_operation)
-    if chosen.kind == folders.TEMPLATE_FILES:
+    if chosen.optional_kind == folders.TEMPLATE_FILES:
         yield heuristic("a template is not compared with other files", spans_files)
-    is_run = embedded.is_script(file) or chosen.kind in (
+    is_run = embedded.is_script(file) or chosen.optional_kind in (
         folders.PLAYBOOKS,
         folders.TEMPLATE_FILES,
     )

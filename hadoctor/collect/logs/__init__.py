@@ -517,4 +517,4 @@ def read_recent_log(since: float, world: World) -> RecentLog | Unknown:
     events = log.events[-MAX_RECENT_EVENTS:]
     has_gaps = logs.incomplete or logs.skipped or events != log.events
     complete = not has_gaps and not any(map(may_hide_events, find_complaints(log.records)))
-    return RecentLog(events, log.covered, log.zone, log.names, complete)
+    return RecentLog(events, log.covered_periods, log.zone, log.names, complete)

@@ -92,9 +92,11 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         fail_counts=tuple(count for count in counts if count.failures),
         bans=tuple(bans),
         pending=tuple(
-            without_instance_number(instance.id) for instance in instances if instance.changing
+            without_instance_number(instance.id)
+            for instance in instances
+            if instance.is_in_transition
         ),
-        unfit=tuple(resources.unfit),
+        unfit=tuple(resources.failed_probes),
         attributes=relevant_attributes(attributes),
         lacks_fence_device=bool(lacks_device),
         inactive=_count_inactive(status_text),
@@ -319,7 +321,7 @@ class ResourceListParser:
     """Collects the resources from the entries of a status, one entry at a time."""
 
     def __init__(self) -> None:
-        self.unfit: list[Failure] = []
+        self.failed_probes: list[Failure] = []
         """The failed probes, for `ClusterState.unfit`."""
         self._found: list[ResourceState] = []
         self._open: list[_Container] = []
@@ -379,7 +381,9 @@ class ResourceListParser:
             name = clone.child or clone.id
             self._add(name, "", role, () if role == "Stopped" else (node,), frozenset({flag}))
             if flag in _PROBE_FAILURE_CODES:
-                self.unfit.append(Failure(name, "probe", node, _PROBE_FAILURE_CODES[flag], flag))
+                self.failed_probes.append(
+                    Failure(name, "probe", node, _PROBE_FAILURE_CODES[flag], flag)
+                )
 
     def _primitive(self, match: re.Match[str], indent: int, node: str) -> None:
         """Adds the resource on a line that matches `PRIMITIVE`, and closes the containers that it is not
@@ -404,7 +408,7 @@ class ResourceListParser:
         flags = _flags(remainder) | marks
         agent = match["agent"].replace("::", ":").replace(" ", "")
         self._add(name, agent, role or "Started", tuple(nodes), flags)
-        self.unfit += (
+        self.failed_probes += (
             Failure(name, "probe", "a node", _PROBE_FAILURE_CODES[flag], flag)
             for flag in flags
             if flag in _PROBE_FAILURE_CODES

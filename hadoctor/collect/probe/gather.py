@@ -128,7 +128,7 @@ class Recorded(NamedTuple):
     """An entry of READS: a command line whose output support bundles contain."""
 
     line: str
-    having: str
+    required_text: str
     """A text that every valid output contains. It identifies errors, as bundles rarely record exit
     codes."""
     other_names: tuple[str, ...] = ()

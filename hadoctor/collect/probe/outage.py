@@ -57,7 +57,7 @@ def running_services(world: World) -> RunningServices | Unknown:
         instance
         for instance in state.resources
         if instance.agent.startswith("systemd:") or catalogue_entry(instance.agent)
-        if instance.managed and not (instance.changing or instance.failed)
+        if instance.managed and not (instance.is_in_transition or instance.failed)
     ]
     if not candidates or state.at_work or state.maintenance:
         return RunningServices()

@@ -125,7 +125,7 @@ def _is_in_transition(world: World, cluster: ClusterState) -> bool:
     not have its final role."""
     unpromoted = any(resource.unpromoted for resource in by_resource(cluster))
     settled = all(
-        resource.active and not (resource.changing or resource.orphaned)
+        resource.active and not (resource.is_in_transition or resource.orphaned)
         for resource in cluster.resources
     )
     return (unpromoted or not settled) and dc_state(world, cluster) not in ("", IDLE)

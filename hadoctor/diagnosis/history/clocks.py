@@ -259,9 +259,9 @@ class _NodeClock:
             stretch._replace(
                 first=self.correct_time(stretch.first), last=self.correct_time(stretch.last)
             )
-            for stretch in log.covered
+            for stretch in log.covered_periods
         )
-        return log._replace(events=tuple(events), covered=tuple(covered))
+        return log._replace(events=tuple(events), covered_periods=tuple(covered))
 
     def skews(self, node: str) -> list[Skew]:
         """Returns a list with the largest offset of this clock, or an empty list if that is negligible."""

@@ -27,7 +27,10 @@ def build_history(logs: Sequence[NodeLog], complete: bool = True) -> History:
     says that something did not happen."""
     logs, clock, zone, skews = align_clocks(with_cluster_names(logs))
     times = [
-        time for log in logs for stretch in log.covered for time in (stretch.first, stretch.last)
+        time
+        for log in logs
+        for stretch in log.covered_periods
+        for time in (stretch.first, stretch.last)
     ]
     incidents = sorted(_find_incidents(logs, complete), key=lambda incident: incident.start)
     period = min(times, default=0.0), max(times, default=0.0)

@@ -568,7 +568,7 @@ class NodeLog(NamedTuple):
     node: str
     events: tuple[Event, ...]
     """The events in order of time, by the node's own clock. Several logs may have the same event."""
-    covered: tuple[CoveredPeriod, ...] = ()
+    covered_periods: tuple[CoveredPeriod, ...] = ()
     zone: int | None = None
     """The time zone in seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
     names: Mapping[str, str] = {}

@@ -87,7 +87,7 @@ class ResourceState(NamedTuple):
         return bool(self.nodes)
 
     @property
-    def changing(self) -> bool:
+    def is_in_transition(self) -> bool:
         return self.role in ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")
 
     @property

@@ -381,7 +381,7 @@ def group_flows(packets: Iterable[Packet]) -> tuple[PeerFlow, ...]:
     """Returns the packets grouped by peer and interface, with consecutive ports combined."""
     ports: dict[tuple[Direction, str, Literal, str], set[int]] = {}
     for packet in packets:
-        key = packet.direction, packet.protocol, packet.other, packet.interface
+        key = packet.direction, packet.protocol, packet.peer_address, packet.interface
         port_range = packet.destination_port
         ports.setdefault(key, set()).update(range(port_range.low, port_range.high + 1))
     flows = []

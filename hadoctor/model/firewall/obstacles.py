@@ -45,7 +45,7 @@ from hadoctor.model.firewall.ruleset import (
 class FirewallObstacle(NamedTuple):
     """A rule that blocks, or may block, packets of the cluster to one port in one direction."""
 
-    standing: Passage
+    passage: Passage
     """Whether the packets are blocked, pass only as replies, or have an unknown verdict."""
     description: str
     """A description of the packets for messages, e.g. `udp/5405 from 10.0.0.2 and 1 more`."""
@@ -73,10 +73,10 @@ def obstacles_for(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Firewa
     groups: dict[tuple[object, ...], list[Judgement]] = {}
     for packet in wanted:
         judgement = judge(ruleset, packet)
-        if judgement.standing is not Passage.OPEN:
+        if judgement.passage is not Passage.OPEN:
             rule = judgement.verdict.rule
             key = (
-                judgement.standing,
+                judgement.passage,
                 packet.direction,
                 packet.destination_port,
                 rule and (rule.place, rule.number, rule.text),
@@ -90,14 +90,14 @@ def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
     first = judgements[0]
     affected = [judgement.packet for judgement in judgements]
     peer_names = dict.fromkeys(
-        ITSELF if packet.itself else str(packet.other) for packet in affected
+        ITSELF if packet.itself else str(packet.peer_address) for packet in affected
     )
     peers = next(iter(peer_names)) + (
         f" and {len(peer_names) - 1} more" if len(peer_names) > 1 else ""
     )
     rule = first.verdict.rule
     return FirewallObstacle(
-        first.standing,
+        first.passage,
         f"{first.packet.protocol_and_port} {_preposition(first.packet)} {peers}",
         rule.place if rule is not None else "",
         rule.text if rule is not None else "",
@@ -251,7 +251,7 @@ class Judgement(NamedTuple):
     """Whether a packet gets through the firewall, with the verdicts that decide it."""
 
     packet: Packet
-    standing: Passage
+    passage: Passage
     """Whether the packet gets through."""
     verdict: Verdict
     """The decisive verdict, usually the verdict on the packet as the first of its connection."""
@@ -357,11 +357,11 @@ def obstacles_after_reboot(
     ):
         # UNKNOWN has no rank. The defaults -1 here and 9 below make the comparison false if either verdict
         # is unknown.
-        rank = _RESTRICTION_RANK.get(obstacle.standing, -1)
+        rank = _RESTRICTION_RANK.get(obstacle.passage, -1)
         worsened = [
             packet
             for packet in obstacle.packets
-            if 0 <= _RESTRICTION_RANK.get(judge(current, packet).standing, 9) < rank
+            if 0 <= _RESTRICTION_RANK.get(judge(current, packet).passage, 9) < rank
         ]
         if worsened:
             yield from obstacles_for(at_boot, worsened)

@@ -85,7 +85,7 @@ class Packet(NamedTuple):
         return self.destination.family
 
     @property
-    def other(self) -> Literal:
+    def peer_address(self) -> Literal:
         """Returns the address of the peer."""
         return self.source if self.direction is Direction.IN else self.destination
 

@@ -151,7 +151,7 @@ class Cib:
         element = self._ids.get(id_)
         return element if element is not None and (not tags or element.tag in tags) else None
 
-    def named(self, name: Word, *tags: str) -> Element | None:
+    def resource_named(self, name: Word, *tags: str) -> Element | None:
         """Returns the resource that a command names. Records an error and returns None if the text does not
         define it, or if it has none of the given `tags`."""
         resource = self.find(name.text, *RESOURCES)

@@ -185,7 +185,7 @@ def check_command_fits(cib: Cib, invocation: Invocation, resource: Element, at: 
 def require_resource(cib: Cib, invocation: Invocation, name: Word, *tags: str) -> Element | None:
     """Returns the resource that a `resource` or `stonith` command changes. Records an error and returns
     None if the text does not define it, or if it has none of the given `tags`."""
-    resource = cib.named(name, *tags)
+    resource = cib.resource_named(name, *tags)
     if resource is not None:
         check_command_fits(cib, invocation, resource, name.at)
     elif not cib.find(name.text, *RESOURCES) and any(word.pair() for word in invocation.words):
@@ -247,7 +247,7 @@ def place_in_group(
 ) -> None:
     """Puts primitives into a group: next to one of its members, or at the end."""
     neighbour_name = before or after
-    neighbour = None if neighbour_name is None else cib.named(neighbour_name)
+    neighbour = None if neighbour_name is None else cib.resource_named(neighbour_name)
     if neighbour_name and neighbour and cib.parent(neighbour) is not group:
         cib.refuse(
             f"'{neighbour_name.text}' is not in group '{group.id}'",

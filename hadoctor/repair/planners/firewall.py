@@ -97,7 +97,7 @@ def _unblock(
     cured: list[FirewallObstacle] = []
     stuck: dict[tuple[str, int, str], tuple[FinalRule, list[Packet]]] = {}
     for blocker in blockers:
-        if blocker.standing not in _CERTAINLY_BLOCKED:
+        if blocker.passage not in _CERTAINLY_BLOCKED:
             continue
         final_rules = [rule for packet in blocker.packets for rule in finder.stuck(packet)]
         for rule in final_rules:
@@ -434,7 +434,7 @@ def check_uncertain_rules(
     context: Context, corosync: Corosync, crossing: FirewallContext
 ) -> Repairs:
     blockers = obstacles_of(crossing, corosync)
-    if any(blocker.standing in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) for blocker in blockers):
+    if any(blocker.passage in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) for blocker in blockers):
         return
     for blocker in blockers:
         if blocker.text:

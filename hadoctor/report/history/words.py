@@ -282,5 +282,7 @@ class HistoryReport(NamedTuple):
         """Returns the files and commands that were read for each node."""
         by_node: dict[str, list[str]] = {node: [] for node in self.history.nodes}
         for log in self.logs:
-            by_node[log.node] = list(dict.fromkeys(coverage.origin for coverage in log.covered))
+            by_node[log.node] = list(
+                dict.fromkeys(coverage.origin for coverage in log.covered_periods)
+            )
         return by_node

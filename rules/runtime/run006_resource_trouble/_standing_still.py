@@ -55,7 +55,7 @@ def find_not_started(
     """Yields the resources that are active on no node and have not failed."""
     stopped = stopped_resources(cluster)
     # For each stopped resource, the first one in the chain of resources that it waits for.
-    roots = WaitFinder(pacemaker, cluster).firsts(stopped)
+    roots = WaitFinder(pacemaker, cluster).root_blockers(stopped)
     # Other rules report the resources that are disabled or have failed.
     reported = {
         id_

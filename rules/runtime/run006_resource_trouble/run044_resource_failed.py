@@ -120,10 +120,11 @@ def _notes_by_resource(
         return notes
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for name in stopped:
-        if any(reason.ids for reason in reasons.of(Question(name)).reasons):
+        # `element_ids` are those of the constraints, tickets and settings that keep it down.
+        if any(reason.element_ids for reason in reasons.of(Question(name)).reasons):
             text = f"it starts nowhere: {explanation.why(Question(name))}"
             notes[name] = [Note(crm_mon_evidence(f'id="{name}" role="Stopped"'), text)]
-    for name, root in explanation.waiting.firsts(stopped).items():
+    for name, root in explanation.waiting.root_blockers(stopped).items():
         if name != root and stopped[name].wanted:
             notes.setdefault(root, []).append(waiting_note(explanation.waiting, name))
     return notes

@@ -55,7 +55,8 @@ def resource_orphaned(cluster: ClusterState) -> Findings:
     if cluster.at_work:
         return
     orphans = (
-        find_troubles(cluster, TroubleKind.ORPHANED, fencing=fencing) for fencing in (False, True)
+        find_troubles(cluster, TroubleKind.ORPHANED, of_fence_devices=fencing)
+        for fencing in (False, True)
     )
     for trouble in chain.from_iterable(orphans):
         yield trouble.finding(

@@ -90,7 +90,7 @@ def resource_not_started(
     }
     by_root: dict[str, list[StoppedResource]] = {}
     explanation = DownExplainer(pacemaker, cluster, reasons)
-    for name, root in explanation.waiting.firsts(stopped).items():
+    for name, root in explanation.waiting.root_blockers(stopped).items():
         by_root.setdefault(root, []).append(stopped[name])
     for root, waiting in by_root.items():
         others = [resource for resource in waiting if resource.instances.id != root]

@@ -78,7 +78,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
     for instances, severity, purpose in rate_stopped(cluster, pacemaker, reasons, demoted):
         query = Question(instances.id, promoted=True)
         explained = bool(reasons.of(query).reasons)
-        roots = explanation.waiting.firsts(
+        roots = explanation.waiting.root_blockers(
             [instances.id, *(other.id for other in all_instances if not other.nodes)]
         )
         waiting = (name for name in roots if roots[name] == instances.id)

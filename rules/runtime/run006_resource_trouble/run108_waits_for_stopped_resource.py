@@ -72,7 +72,7 @@ def waits_for_stopped_resource(
         return
     waiting: dict[str, list[str]] = {}
     explanation = DownExplainer(pacemaker, cluster, reasons)
-    for name, root in explanation.waiting.firsts(down).items():
+    for name, root in explanation.waiting.root_blockers(down).items():
         if down[name].wanted and down[root].stopped:
             waiting.setdefault(root, []).append(name)
     for root, names in waiting.items():

@@ -66,7 +66,7 @@ FAILED_STATES = (
 )
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
     unfenceable, unfencing = unfenceable_nodes(cluster), stopped_unfencing_device(cluster)
-    for trouble in find_troubles(cluster, *FAILED_STATES, fencing=True):
+    for trouble in find_troubles(cluster, *FAILED_STATES, of_fence_devices=True):
         works = trouble.state in (TroubleKind.BANNED, TroubleKind.RECOVERED)
         banned = ", ".join(count.node for count in trouble.instances.banned)
         finding = trouble.finding(

@@ -98,7 +98,9 @@ def only(every, wanted):
     return [
         log._replace(
             events=tuple(e for e in log.events if wanted(log.node, e.origin, e.time)),
-            covered=tuple(c for c in log.covered if wanted(log.node, c.origin, c.first)),
+            covered_periods=tuple(
+                c for c in log.covered_periods if wanted(log.node, c.origin, c.first)
+            ),
         )
         for log in every
     ]

@@ -136,7 +136,7 @@ def test_any_part_of_the_logs_gives_a_consistent_result(tmp_path):
 def test_silence_in_a_selection_of_lines_means_nothing(tmp_path):
     told(tmp_path, FENCED)
     (loss,) = find_losses(
-        EventIndex([log._replace(covered=()) for log in read_log_folder(tmp_path)])
+        EventIndex([log._replace(covered_periods=()) for log in read_log_folder(tmp_path)])
     )
     assert (loss.incident.trigger.value, loss.incident.wanted) == ("unknown", ("oak",))
 

@@ -86,7 +86,9 @@ def test_each_fault_is_told_with_its_outage(name, stamps):
 @pytest.mark.parametrize("part", ["journal", "pacemaker", "corosync", "n1/", "n2/", "n3/"])
 def test_no_wrong_cause_from_a_part_of_the_logs(name, part):
     starts = [one.start for one in build_history(logs(name)).incidents]
-    some = [log for log in only(logs(name), lambda _, origin, __: part in origin) if log.covered]
+    some = [
+        log for log in only(logs(name), lambda _, origin, __: part in origin) if log.covered_periods
+    ]
     for incident in build_history(some).incidents:
         if incident.trigger.value in ("unknown", "went-silent"):
             assert incident.unknown

@@ -95,7 +95,7 @@ def test_the_line_that_a_reset_cut_off(torn, tmp_path):
     (log,) = read(tmp_path, {"syslog": text}).nodes
     boot = at("2026-12-25 10:03")
     assert [(one.kind, one.time, one.number) for one in log.events] == [("boot", boot, 2)]
-    assert [one[1:] for one in log.covered] == [(boot - 180, boot - 179), (boot, boot)]
+    assert [one[1:] for one in log.covered_periods] == [(boot - 180, boot - 179), (boot, boot)]
 
 
 def test_the_mark_between_two_boots(tmp_path):
@@ -273,4 +273,4 @@ def test_damaged_logs(tmp_path):
             data[place : place + chance.choice([0, 1, 1, 20])] = chance.choice(pieces)
         for log in read(tmp_path, {"syslog": bytes(data)}).nodes:
             assert all(0 < one.number <= data.count(b"\n") + 1 for one in log.events)
-            assert all(one.first <= one.last for one in log.covered)
+            assert all(one.first <= one.last for one in log.covered_periods)

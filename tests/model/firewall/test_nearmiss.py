@@ -52,7 +52,7 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
         find_near_misses(read("\n".join(lines), 4), corosync, Host(corosync.nodes[0], own))
     )
     luck = transport == "knet" and REPLIES in rules
-    assert all(m.standing is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
+    assert all(m.passage is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
     return [(m.cluster_port, m.accepted_port, m.same_protocol) for m in found]
 
 

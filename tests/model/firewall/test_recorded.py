@@ -64,7 +64,7 @@ UFW = ("ufw-closed.txt", "ufw6-closed.txt")
 )
 def test_standing(names: tuple[str, ...], packet: Packet, standing: str) -> None:
     found = judge(recorded(*names), packet)
-    assert found.standing.value == standing, found
+    assert found.passage.value == standing, found
 
 
 def test_the_rule_that_decides_is_named() -> None:

@@ -86,7 +86,9 @@ def test_knet() -> None:
     config = corosync()
     found = packets(config, host(config))
     assert all(packet.replies for packet in found)
-    back = {str(p.other): p.has_symmetric_route for p in found if p.direction is Direction.IN}
+    back = {
+        str(p.peer_address): p.has_symmetric_route for p in found if p.direction is Direction.IN
+    }
     assert back == {"10.0.0.2": True, "10.0.0.3": None}
 
 
@@ -173,7 +175,7 @@ def test_default_deny(transport: str, standing: set[Passage]) -> None:
     not."""
     config = corosync(f"    transport: {transport}\n    cluster_name: x")
     found = {
-        judge(recorded("ufw-closed.txt"), packet).standing
+        judge(recorded("ufw-closed.txt"), packet).passage
         for packet in packets(config, host(config))
         if packet.direction is Direction.IN and not packet.itself
     }
@@ -188,7 +190,7 @@ def test_what_a_node_sends_to_itself(transport: str, some: bool) -> None:
     assert {p.direction for p in own} == (set(Direction) if some else set())
     assert {(p.interface, str(p.source)) for p in own} <= {("lo", "10.0.0.1")}
     # The tools of all distributions accept everything on the loopback interface.
-    assert all(judge(recorded("ufw-closed.txt"), p).standing is Passage.OPEN for p in own)
+    assert all(judge(recorded("ufw-closed.txt"), p).passage is Passage.OPEN for p in own)
     shut = iptables.read("*filter\n:INPUT DROP [0:0]\n:OUTPUT ACCEPT [0:0]\nCOMMIT\n", 4)
-    dropped = {p.direction for p in own if judge(shut, p).standing is Passage.BLOCKED}
+    dropped = {p.direction for p in own if judge(shut, p).passage is Passage.BLOCKED}
     assert dropped == ({Direction.IN} if some else set())

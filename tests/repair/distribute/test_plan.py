@@ -163,7 +163,7 @@ def test_nothing_on_proxmox():
 def test_nodes_that_must_not_get_the_file(odd, why):
     hosts = [*cluster(GOOD, GOOD, runs=GOOD), odd]
     assert moves(hosts) == ""
-    assert why in proposals(hosts)[0].unfit[0].why
+    assert why in proposals(hosts)[0].excluded[0].why
 
 
 @pytest.mark.parametrize(

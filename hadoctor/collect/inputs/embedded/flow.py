@@ -192,7 +192,9 @@ class ShellFlow:
         """Follows a loop once for each item if its items are known. Otherwise follows it once, as
         uncertain, with the variables that it assigns unknown."""
         items = self._arguments(node.words)
-        literal = all(item.known and not re.search(r"[*?\[]", item.text) for item in items)
+        literal = all(
+            item.is_fully_expanded and not re.search(r"[*?\[]", item.text) for item in items
+        )
         if literal and 0 < len(items) <= MAX_ITEMS and self.budget > 0:
             for item in items:
                 self._assign(node.name, VariableValue(item.text))
@@ -227,7 +229,9 @@ class ShellFlow:
             self.budget -= len(part.text)
             argument.written.extend(part.written)
             argument.value.extend(part.value)
-            argument = argument._replace(known=argument.known and part.known)
+            argument = argument._replace(
+                is_fully_expanded=argument.is_fully_expanded and part.is_fully_expanded
+            )
         return argument
 
     def _command(self, node: SimpleCommand, stdin: ShellInput | None) -> ShellInput | None:
@@ -285,7 +289,7 @@ class ShellFlow:
                 self.locals.append((key, self.variables.get(key)))
             if name:
                 expanded = self._whole(word)
-                value = VariableValue(expanded.text[len(name[0]) :], expanded.known)
+                value = VariableValue(expanded.text[len(name[0]) :], expanded.is_fully_expanded)
                 # Group 2 is the `+` of `a+=b` or the index of an array. Such values are not tracked.
                 self._assign(key, None if name[2] or len(value.text) > _MAX_VALUE_LENGTH else value)
             elif command == "local":
@@ -350,10 +354,10 @@ _BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
 
 
 class VariableValue(NamedTuple):
-    """The value of a variable. Unless it is `known`, the text has unexpanded parts."""
+    """The value of a variable. Unless it is `is_fully_expanded`, the text has unexpanded parts."""
 
     text: str
-    known: bool = True
+    is_fully_expanded: bool = True
 
 
 class Argument(NamedTuple):
@@ -361,7 +365,7 @@ class Argument(NamedTuple):
 
     written: list[Piece]
     value: list[Piece]
-    known: bool = True
+    is_fully_expanded: bool = True
     """Whether everything in it could be expanded."""
 
     @property
@@ -425,10 +429,12 @@ class ShellScope(NamedTuple):
                     yield argument
                     argument = Argument([], [])
                 if text:
-                    written = _escaped(text, quoted=bit.quoted) if value.known else text
+                    written = _escaped(text, quoted=bit.quoted) if value.is_fully_expanded else text
                     argument.written.append(piece._replace(text=written))
                     argument.value.append(piece._replace(text=text))
-                    argument = argument._replace(known=argument.known and value.known)
+                    argument = argument._replace(
+                        is_fully_expanded=argument.is_fully_expanded and value.is_fully_expanded
+                    )
         if argument.written:
             yield argument
 
@@ -440,9 +446,9 @@ class ShellScope(NamedTuple):
         value = self.variables.get(name)
         if name.isdigit() and len(name) < 3 and 0 < int(name) <= len(self.parameters or ()):
             argument = (self.parameters or ())[int(name) - 1]
-            value = VariableValue(argument.text, argument.known)
+            value = VariableValue(argument.text, argument.is_fully_expanded)
         elif name in "@*" and self.parameters is not None:
-            known = all(parameter.known for parameter in self.parameters)
+            known = all(parameter.is_fully_expanded for parameter in self.parameters)
             value = VariableValue(" ".join(parameter.text for parameter in self.parameters), known)
         # With a colon, as in `${name:-default}`, an empty value is replaced by the default.
         if value is None or (match[2] and not value.text):
@@ -452,7 +458,7 @@ class ShellScope(NamedTuple):
             return None
         # A partly unknown value is used only if it begins a command: PCS="pcs -f $FILE" says enough to find
         # the calls of pcs.
-        return value if value.known or _BEGINS_COMMAND.match(value.text) else None
+        return value if value.is_fully_expanded or _BEGINS_COMMAND.match(value.text) else None
 
 
 def _append_bit(argument: Argument, bit: WordPart, piece: Piece) -> Argument:
@@ -467,7 +473,7 @@ def _append_bit(argument: Argument, bit: WordPart, piece: Piece) -> Argument:
     elif bit.kind is not WordPartKind.MARK:
         argument.value.append(piece)
     return (
-        argument._replace(known=False)
+        argument._replace(is_fully_expanded=False)
         if bit.kind in (WordPartKind.VARIABLE, WordPartKind.UNKNOWN)
         else argument
     )
@@ -485,7 +491,7 @@ def _expand_braces(argument: Argument) -> list[Argument]:
         return [argument]
     items = braces[3].split(",") if braces[3] else range(int(braces[1]), int(braces[2]) + 1)
     if not 0 < len(items) <= MAX_ITEMS:
-        return [argument._replace(known=False)]
+        return [argument._replace(is_fully_expanded=False)]
     texts = (f"{text[: braces.start()]}{item}{text[braces.end() :]}" for item in items)
     pieces = (
         Piece(text, argument.written[0].start, argument.written[-1].end) for text in texts if text
@@ -560,11 +566,15 @@ def program(words: Sequence[Argument]) -> Program:
             at, may_open_shell = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:
                 return Program(SHELL, _remote_command(words[at:]))
-        elif not ASSIGNMENT.match(word.text) and (word.known or name in ("pcs", "crm")):
+        elif not ASSIGNMENT.match(word.text) and (word.is_fully_expanded or name in ("pcs", "crm")):
             return Program(name, words[at:], word)
         # Other words with an unknown value are skipped as possible wrappers. One such as `$ECHO` only
         # prints the command.
-        elif not word.known and not ASSIGNMENT.match(word.text) and "echo" in name.lower():
+        elif (
+            not word.is_fully_expanded
+            and not ASSIGNMENT.match(word.text)
+            and "echo" in name.lower()
+        ):
             break
     # Without a command, sudo (with -i or -s) and chroot start a shell that reads standard input.
     return Program(SHELL if may_open_shell else "", ())
@@ -600,7 +610,7 @@ def _remote_command(words: Sequence[Argument]) -> Sequence[Argument]:
     """Returns the words of the remote command. Skips words that may still be options or the host, as in
     `ssh $OPTIONS $HOST pcs …`."""
     for at, word in enumerate(words[:3]):
-        if word.known and not re.fullmatch(r"[\w.-]+@[\w.-]+", word.text):
+        if word.is_fully_expanded and not re.fullmatch(r"[\w.-]+@[\w.-]+", word.text):
             return words[at:] if re.match(r"\s*(?:sudo|pcs|crm)\b", word.text) else words
     return words
 

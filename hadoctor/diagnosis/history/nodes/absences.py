@@ -212,7 +212,7 @@ def _restart_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
         running: dict[tuple[str, str], bool] = {}
         for node, log in index.logs.items():
             # A log that is only a selection of lines may lack the stop, so it is skipped.
-            for event in log.events if log.covered else ():
+            for event in log.events if log.covered_periods else ():
                 key = (node, event.origin)
                 # "boot" also matches the start of journald, which can be restarted alone. So only the
                 # kernel's line counts as a boot.

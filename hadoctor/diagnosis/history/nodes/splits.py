@@ -45,10 +45,10 @@ class EventIndex:
         """The node names by ID."""
         self._commands = sudo_commands(logs)
         self._stretches = {
-            log.node: sorted(log.covered, key=lambda stretch: stretch.last) for log in logs
+            log.node: sorted(log.covered_periods, key=lambda stretch: stretch.last) for log in logs
         }
         self._stretch_starts = {
-            log.node: sorted(stretch.first for stretch in log.covered) for log in logs
+            log.node: sorted(stretch.first for stretch in log.covered_periods) for log in logs
         }
         self._merged: dict[str, list[NodeEvent]] = {}
         """The events of each kind from all nodes, without duplicates. A kind is added when it is first

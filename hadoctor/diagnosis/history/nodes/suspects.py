@@ -237,9 +237,9 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
     outcome = "no node was lost"
     no_new_ring = not index.find("ring", since=main_sign.time, until=end + MAX_DETECTION_TIME)
     # If no new ring follows, no node was lost. But a lost token should lead to one, so the log may end too
-    # early. And saved facts and pasted text have only some of the lines (`covered` is empty), so their
+    # early. And saved facts and pasted text have only some of the lines (no `covered_periods`), so their
     # silence proves nothing.
-    may_end_early = main_sign.kind == "token" or not index.logs[main_sign.node].covered
+    may_end_early = main_sign.kind == "token" or not index.logs[main_sign.node].covered_periods
     if not index.complete or (no_new_ring and may_end_early):
         outcome = "the logs do not show what followed"
     if minority := next((sign for sign in signs if sign.kind == "minority"), None):

@@ -87,7 +87,7 @@ class IncidentFormatter:
         unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
         if unknown_outages:
             unknown.append(f"the outage of {quoted(unknown_outages)}: the log of the DC is missing")
-        unfinished = any(plan.dc_event and not plan.finished for plan in chain.plans[-1:])
+        unfinished = any(plan.dc_event and not plan.finished_at for plan in chain.plans[-1:])
         if unfinished and any(outage.end is None for outage in outages):
             unknown.append("how it ended: the logs stop during the recovery")
         advice = [*self.adviser.advice(chain)]
@@ -226,7 +226,9 @@ def _with_later_failures(incident: Incident, chain: CausalChain) -> Incident:
 
 
 def _because_clause(change: LoggedChange) -> str:
-    return f"{'' if change.certain else ', probably'} because {steps.describe_change(change)}"
+    return (
+        f"{'' if change.is_certain_cause else ', probably'} because {steps.describe_change(change)}"
+    )
 
 
 def _incident_of_change(

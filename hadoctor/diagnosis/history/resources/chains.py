@@ -87,7 +87,7 @@ def build_chains(
         time = blamed.end_time if blamed else loss.earliest - 2 * ROUNDING_ERROR
         schedule.append((time, 4 if blamed else 1, partial(builder.add_loss, loss, blamed)))
     schedule += [
-        (failure.end_time, 3 if failure.began else 0, partial(builder.add_failure, failure))
+        (failure.end_time, 3 if failure.began_at else 0, partial(builder.add_failure, failure))
         for failure in failures
     ]
     schedule += [(plan.time, 2, partial(builder.add_plan, plan)) for plan in plans]
@@ -104,11 +104,11 @@ def _plan_timing(
     `timing` has these times for the `previous` plan."""
     if not previous:
         return PlanTiming(plan.time, settled_at=0, busy_since=plan.time, plan_before_busy=0)
-    ended = previous.finished or max(
+    ended = previous.finished_at or max(
         [previous.time, *(operation.end_time for operation in previous.operations)]
     )
     # After a pause, the plan begins a new series. Otherwise it continues the current one.
-    if plan.time - ended > (ROUNDING_ERROR if previous.finished else SHORT_DELAY):
+    if plan.time - ended > (ROUNDING_ERROR if previous.finished_at else SHORT_DELAY):
         return PlanTiming(
             plan.time,
             settled_at=previous.time,
@@ -116,7 +116,7 @@ def _plan_timing(
             plan_before_busy=previous.time,
         )
     return timing._replace(
-        time=plan.time, settled_at=previous.time if previous.finished else timing.settled_at
+        time=plan.time, settled_at=previous.time if previous.finished_at else timing.settled_at
     )
 
 
@@ -321,8 +321,8 @@ class _ChainBuilder:
         # A plan of the DC that was carried out has dealt with all failures so far. An inferred plan has
         # only dealt with those of its own resource.
         if plan.dc_event:
-            self._unfinished = {} if plan.finished else chain_by_resource
-            if plan.finished or plan.operations:
+            self._unfinished = {} if plan.finished_at else chain_by_resource
+            if plan.finished_at or plan.operations:
                 self._unhandled_failures = {}
         else:
             self._unhandled_failures = {

@@ -82,7 +82,7 @@ class LoggedChange(NamedTuple):
     version: str = ""
     """The version of the CIB after the change."""
     command: SudoCommand | None = None
-    certain: bool = True
+    is_certain_cause: bool = True
     """False if only the timing links the change, or its command, to the plan."""
 
     @property
@@ -197,7 +197,7 @@ class ChangeIndex:
                 # the latest.
                 change.time > timing.time,
                 change.kind.value,
-                not change.certain,
+                not change.is_certain_cause,
                 -change.time,
             ),
             default=None,
@@ -213,7 +213,9 @@ class ChangeIndex:
             if change := self.reason_for(
                 actions, PlanTiming(time, time - seconds, time, time - seconds)
             ):
-                return change._replace(certain=change.certain and seconds < SHORT_DELAY)
+                return change._replace(
+                    is_certain_cause=change.is_certain_cause and seconds < SHORT_DELAY
+                )
         return None
 
     def _with_command(self, change: LoggedChange) -> LoggedChange:
@@ -248,7 +250,7 @@ class ChangeIndex:
             and candidates
             and change.time - candidates[-1].time < SHORT_DELAY
         ):
-            return change._replace(command=candidates[-1], certain=False)
+            return change._replace(command=candidates[-1], is_certain_cause=False)
         return change
 
 
@@ -298,7 +300,7 @@ def _match_change(
         near = (unhandled and delay < SHORT_DELAY * (3 if named else 1)) or (
             named and delay < SHORT_DELAY / 2
         )
-        return change._replace(certain=named) if near else None
+        return change._replace(is_certain_cause=named) if near else None
     # Only a node attribute is left, and its name is the only one in the change.
     name = min(change.names)
     if not unhandled or change.node not in sources | targets:
@@ -309,7 +311,7 @@ def _match_change(
         return change if verbs and verbs <= {"Promote", "Demote"} else None
     if name.startswith(_PLACEMENT_ATTRIBUTES):
         return change
-    return change._replace(certain=False) if delay < 2 * ROUNDING_ERROR else None
+    return change._replace(is_certain_cause=False) if delay < 2 * ROUNDING_ERROR else None
 
 
 def _command_words(command: SudoCommand) -> set[str]:
@@ -469,7 +471,7 @@ def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
         elif event.kind == "rechecked":
             text = "a time-based rule or a failure-timeout took effect"
             yield LoggedChange(
-                LoggedChangeKind.TIMER, event.time, "", text, (event,), certain=False
+                LoggedChangeKind.TIMER, event.time, "", text, (event,), is_certain_cause=False
             )
         elif event.kind == "joined":
             text = f"{event.get('peer')} joined the cluster"

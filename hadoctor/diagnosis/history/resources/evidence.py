@@ -60,7 +60,7 @@ class FailureEvidence:
         succeed."""
         # If neither the start nor a timeout was logged, the operation is assumed to have taken about 3
         # seconds.
-        began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
+        began = failure.began_at or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
         # `% 1` is the fraction of a second. A time without one may have been rounded down.
         ended = failure.end_time + (_AGENT_LOG_DELAY if failure.end_time % 1 else ROUNDING_ERROR)
         actions = "", failure.task.replace("probe", "monitor")
@@ -76,7 +76,7 @@ class FailureEvidence:
         """Returns what happened on the node during the failed operation, or since the monitor last
         succeeded. The most informative clue comes first."""
         lookback = failure.timeout + (failure.interval or LONG_DELAY) + ROUNDING_ERROR
-        first = failure.began or failure.end_time - lookback
+        first = failure.began_at or failure.end_time - lookback
         begin = bisect_left(self._commands, first, key=lambda command: command.time)
         end = bisect_right(self._commands, failure.end_time, key=lambda command: command.time)
         command = last_command(self._commands[begin:end], Effect.STOPS_SERVICE, failure.node)

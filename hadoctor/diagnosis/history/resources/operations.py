@@ -47,8 +47,8 @@ class LoggedOperation:
     resource: str
     task: str
     node: str
-    began: float | None = None
-    ended: float | None = None
+    began_at: float | None = None
+    ended_at: float | None = None
     failure: str = ""
     """The result in lower case; empty if it was the expected one."""
     reason: str = ""
@@ -65,15 +65,15 @@ class LoggedOperation:
 
     @property
     def time(self) -> float:
-        return self.began or self.ended or 0.0
+        return self.began_at or self.ended_at or 0.0
 
     @property
     def end_time(self) -> float:
-        return self.ended or self.time
+        return self.ended_at or self.time
 
     @property
     def succeeded(self) -> bool:
-        return self.ended is not None and not self.failure
+        return self.ended_at is not None and not self.failure
 
     @property
     def logged(self) -> NodeEvent | None:
@@ -177,7 +177,7 @@ class _OperationReader:
         if announced and announced.get("number") == event.get("number"):
             del self._plan_events[event.node]
         for operation in self._running.pop(event.node, {}).values():
-            operation.ended = operation.ended or event.time
+            operation.ended_at = operation.ended_at or event.time
 
     def on_initiated(self, event: NodeEvent) -> None:
         resource, task, node = key = _operation_key(event)
@@ -188,7 +188,7 @@ class _OperationReader:
         # The DC's journal lacks the successful results of other nodes. But the DC waits for each result, so
         # the next action on the resource ends the previous one.
         if by_dc and (before := self._running[event.node].pop((resource, node), None)):
-            before.ended = before.ended or event.time
+            before.ended_at = before.ended_at or event.time
         if task == "monitor":
             self.intervals[resource] = _interval_seconds(event)
             return
@@ -200,7 +200,7 @@ class _OperationReader:
         ):
             operation = self._add_operation(key)
         operation.events.append(event)
-        operation.began = operation.began or min(event.time, operation.ended or event.time)
+        operation.began_at = operation.began_at or min(event.time, operation.ended_at or event.time)
         if by_dc:
             operation.plan_event = self._plan_events.get(event.node)
             self._running[event.node][resource, node] = operation
@@ -234,7 +234,7 @@ class _OperationReader:
         )
         # A "result" line has the exact time and outcome, so a confirmation does not replace those.
         if event.kind == "result" or not any(seen.kind == "result" for seen in operation.events):
-            operation.ended, operation.failure = event.time, failure
+            operation.ended_at, operation.failure = event.time, failure
         _add_event(operation, event)
 
     def on_fail_count(self, event: NodeEvent) -> None:
@@ -251,7 +251,7 @@ class _OperationReader:
             ):
                 return
             operation = self._add_operation(_operation_key(event))
-        operation.ended = operation.ended or event.time
+        operation.ended_at = operation.ended_at or event.time
         operation.failure, operation.fail_count = operation.failure or "failed", event.get("value")
         _add_event(operation, event)
 
@@ -269,13 +269,15 @@ class _OperationReader:
         operation = self._latest.get(_operation_key(event))
         if not operation or _has_such_event(operation, event):
             return None
-        if operation.ended is None:
+        if operation.ended_at is None:
             return operation
         # The operation has already ended, so this may be another node's report of that end. Without a
         # logged start, the two reports must at least agree on whether it failed.
-        is_same = operation.began is not None or failed == bool(operation.failure)
+        is_same = operation.began_at is not None or failed == bool(operation.failure)
         return (
-            operation if is_same and event.time - operation.ended <= _SAME_RESULT_WINDOW else None
+            operation
+            if is_same and event.time - operation.ended_at <= _SAME_RESULT_WINDOW
+            else None
         )
 
     def _add_operation(self, key: tuple[str, str, str]) -> LoggedOperation:
@@ -381,7 +383,7 @@ class SchedulerPlan:
     notes: list[NodeEvent] = field(default_factory=list)
     """The scheduler's messages about failures."""
     operations: list[LoggedOperation] = field(default_factory=list)
-    finished: float | None = None
+    finished_at: float | None = None
     """When the transition was completed. None if it was interrupted, or replaced before it began."""
 
 
@@ -416,7 +418,7 @@ def read_plans(
         ):
             announced = latest[event.node].dc_event
             if announced and announced.get("number") == event.get("number"):
-                latest[event.node].finished = event.time
+                latest[event.node].finished_at = event.time
     for operation in operations:
         if operation.task not in ("monitor", "probe"):
             plan = (

@@ -121,7 +121,9 @@ def _change_steps(change: LoggedChange, *, first: bool) -> Iterator[Step]:
             # to 0.
             change.version and f"CIB {change.version}.0",
         ]
-        text = f"{'that command' if change.command and change.certain else 'someone'} {text}"
+        text = (
+            f"{'that command' if change.command and change.is_certain_cause else 'someone'} {text}"
+        )
         text += f" ({', '.join(filter(None, details))})" if any(details) else ""
     # Quote the first three lines of the change, and the last one, which names the tool.
     lines = tuple(event.line for event in (*change.events[:-1][:3], change.events[-1]))

@@ -335,7 +335,7 @@ def create_tag(cib: Cib, invocation: Invocation) -> None:
     require_argument(invocation, 1, "a resource")
     tag = cib.add(cib.section("tags"), "tag", invocation.at, {"id": invocation.words[0]})
     for name in invocation.words[1:]:
-        cib.named(name)
+        cib.resource_named(name)
         cib.add(tag, "obj_ref", name.at, {"id": name})
 
 
@@ -361,7 +361,7 @@ def update_tag(cib: Cib, invocation: Invocation) -> None:
     )
     added = (name for word, part in changes if word and word.text == "add" for name in part)
     for offset, name in enumerate(added):
-        cib.named(name)
+        cib.resource_named(name)
         cib.add(tag, "obj_ref", name.at, {"id": name}, index=index + offset)
     if not tag.children:
         cib.remove(tag)

@@ -47,13 +47,13 @@ def add_to_group(cib: Cib, invocation: Invocation) -> None:
 
 @command("resource group remove", "resource group delete", "resource ungroup")
 def ungroup(cib: Cib, invocation: Invocation) -> None:
-    group = cib.named(require_argument(invocation, 0, "the group"), "group")
+    group = cib.resource_named(require_argument(invocation, 0, "the group"), "group")
     if group is None:
         return
     # A command that names no members removes all of them. The dict is an ordered set.
     leaving = {} if invocation.words[1:] else dict.fromkeys(resources.members(group))
     for name in invocation.words[1:]:
-        if (member := cib.named(name)) and cib.parent(member) is group:
+        if (member := cib.resource_named(name)) and cib.parent(member) is group:
             leaving[member] = None
         elif member:
             cib.refuse(f"'{name.text}' is not in group '{group.id}'", name.at, RefusalTopic.MEMBER)
@@ -133,7 +133,7 @@ def _attributes_naming(constraint: Element, id_: str) -> Sequence[str]:
 
 @command("resource unclone")
 def unclone(cib: Cib, invocation: Invocation) -> None:
-    resource = cib.named(require_argument(invocation, 0, "the resource"))
+    resource = cib.resource_named(require_argument(invocation, 0, "the resource"))
     if resource is None:
         return
     if resource.tag in CLONES:
@@ -222,7 +222,7 @@ def create_bundle(cib: Cib, invocation: Invocation) -> None:
 @command("resource bundle update")
 def update_bundle(cib: Cib, invocation: Invocation) -> None:
     parts = _parse_bundle_parts(invocation.words[1:])
-    if bundle := cib.named(require_argument(invocation, 0, "the id"), "bundle"):
+    if bundle := cib.resource_named(require_argument(invocation, 0, "the id"), "bundle"):
         _change_bundle(cib, invocation, bundle, parts)
 
 
@@ -232,7 +232,7 @@ def reset_bundle(cib: Cib, invocation: Invocation) -> None:
     for kind in (word for part in parts if part.keyword == "container" for word in part.words):
         what = "the type of the container in 'pcs resource bundle reset'"
         cib.notices.old_forms.append(OldForm(kind.at, what, "0.10", "only its options"))
-    bundle = cib.named(require_argument(invocation, 0, "the id"), "bundle")
+    bundle = cib.resource_named(require_argument(invocation, 0, "the id"), "bundle")
     if bundle is None:
         return
     for part in bundle.all(*_CONTAINERS, "network", "storage", META):
@@ -323,7 +323,7 @@ def _parse_guest(cib: Cib, invocation: Invocation) -> tuple[Element | None, list
     guest node."""
     name, node = require_argument(invocation, 1, "the resource"), invocation.words[0]
     meta = [implied_setting("remote-node", node.text, node.at), *parse_pairs(invocation.words[2:])]
-    return cib.named(name, "primitive"), meta
+    return cib.resource_named(name, "primitive"), meta
 
 
 def _record_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:

@@ -90,7 +90,7 @@ def _create_primitive(cib: Cib, invocation: Invocation, agent: Attributes) -> No
         elif wrapper_id is None:
             raise NotUnderstoodError("the bundle is missing", keyword.at)
         else:
-            parent = cib.named(wrapper_id, "bundle")
+            parent = cib.resource_named(wrapper_id, "bundle")
     if group is not None:
         parent = resources.ensure_group(cib, group, group.at)
     resource = resources.new_primitive(cib, invocation, name, agent, settings, type_.at, parent)
@@ -288,7 +288,7 @@ def update_scsi_devices(cib: Cib, invocation: Invocation) -> None:
     (_, stray), *changes = split_at_keywords(invocation.words[1:], "set", "add", "remove", "delete")
     if stray:
         raise NotUnderstoodError("expected set, add or remove", stray[0].at)
-    primitive = cib.named(invocation.words[0], "primitive")
+    primitive = cib.resource_named(invocation.words[0], "primitive")
     if primitive is None:
         return
     devices = set((resources.setting_value(primitive, PARAMETERS, "devices") or "").split(","))

@@ -262,7 +262,7 @@ def _known_arguments(call: Call) -> Iterator[bool]:
     for word in words:
         is_copy = previous in ("-f", "cib", "cib-push") or word.text.startswith("diff-against=")
         # `{{`, `{%` and `<%` begin a placeholder of a Jinja or ERB template.
-        known = word.known and not re.search(r"\{\{|\{%|<%", word.text)
+        known = word.is_fully_expanded and not re.search(r"\{\{|\{%|<%", word.text)
         yield known or (is_copy and call.program.name == "pcs")
         previous = word.text
 
