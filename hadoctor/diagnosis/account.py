@@ -9,7 +9,7 @@ import os
 import time
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from enum import IntEnum
+from enum import IntEnum, auto
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.snapshots import Member, Roster, Snapshots
@@ -19,8 +19,9 @@ from hadoctor.diagnosis.graph import causal_role, is_current_problem, is_measure
 from hadoctor.engine import Account, Cause
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.logs.events import LOOKBACK_SECONDS
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, strip_log_prefix
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
+from hadoctor.facts.logs.unread import after_level
 from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.gaps import timed_out
@@ -135,15 +136,18 @@ MAX_QUOTED_STEPS = 3
 class _Sign(IntEnum):
     """How a finding shows that a node is down, the most direct way first."""
 
-    DAEMON = 0
-    MEMBERSHIP = 1
-    ALONE = 2
+    KILLED = auto()
+    """A pasted line says that its daemon was killed, which is the incident itself."""
+    DAEMON = auto()
+    MEMBERSHIP = auto()
+    ALONE = auto()
     """A node that is cut off misses the others."""
-    PACEMAKER = 3
-    LINKS = 4
+    PACEMAKER = auto()
+    LINKS = auto()
 
 
 _SIGN_CONDITIONS = {
+    _Sign.KILLED: Condition.DAEMON_KILLED,
     _Sign.DAEMON: Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN,
     _Sign.MEMBERSHIP: Condition.NODE_ABSENT,
     _Sign.ALONE: Condition.NODE_ABSENT,
@@ -220,8 +224,12 @@ class _IncidentLinker:
     def _sign(self, reported: Reported, incident: Incident, down: frozenset[str]) -> _Sign | None:
         """Returns how a finding shows that one of the nodes `down` is down, or None if it does not."""
         shows, named = causal_role(reported).shows, self._hosts(self.roster.named(reported))
+        is_death = incident.trigger is Trigger.DAEMON_DIED and bool(reported.finding.shows)
+        # The role leaves out what a logged message also gives the reason for.
+        shows |= reported.finding.shows & Condition.DAEMON_KILLED
         observer = self.roster.owner(reported.finding.at)
         nodes = {
+            _Sign.KILLED: self._seen_on(reported) if is_death else frozenset(),
             _Sign.DAEMON: self._seen_on(reported),
             # A message of corosync has only the ID of the node that it lost.
             _Sign.MEMBERSHIP: named or (down if reported.finding.shows else named),
@@ -263,7 +271,10 @@ class _IncidentLinker:
                 )
                 and frozenset() < self._hosts(self.roster.named(root)) <= down
             )
-            if is_silence or (shown[0][1] is root and not causal_role(root).causes):
+            if is_silence or (
+                shown[0][1] is root
+                and (shown[0][0] is _Sign.KILLED or not causal_role(root).causes)
+            ):
                 symptoms.append(number)
                 signs += shown if is_silence else shown[:1]
         if not symptoms:
@@ -298,6 +309,8 @@ class _IncidentLinker:
     ) -> Finding:
         """Returns a finding with the incident as its reason. The rule's own assumptions and advice are
         replaced if they are only about the nodes that `went_down`."""
+        if sign is _Sign.KILLED:
+            return root.finding
         finding, orderly = (
             self._leading(root.finding, incident),
             incident.trigger is Trigger.SHUT_DOWN,
@@ -343,10 +356,10 @@ class _IncidentLinker:
             line = step.lines[0]
             plain = self.snapshots.alone or line.node in line.origin
             origin = line.origin if plain else f"{line.node}:{line.origin}"
-            yield Note(
-                evidence(origin, line.text.replace("\t", " ")),
-                step.text if step.node == line.node else f"{step.node} {step.text}",
-            )
+            # pacemaker.log has details for developers after a bar.
+            text = strip_log_prefix(after_level(line.text.replace("\t", " "))).partition(" | ")[0]
+            where = "" if step.node == line.node else f"{step.node}: "
+            yield Note(evidence(origin, text), where + step.text)
 
     def _put_first(self, cause: Cause, replaced: Sequence[int]) -> None:
         """Replaces the causes at these positions by one. It goes before all others, except worse ones and

@@ -239,6 +239,9 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
 
     def with_hint(host: Unreachable) -> Unreachable:
         for cause in causes:
+            stopped = cause.incident.absent if cause.incident and cause.incident.is_orderly else ()
+            if host.name in stopped and host.kind is ConnectionFailure.OFF:
+                return host._replace(hint="it was probably switched off after its stop")
             if any(
                 _explains_ssh_failure(reported, host, snapshots.asked_from)
                 for reported in cause.findings

@@ -213,6 +213,7 @@ COMMANDS_BY_SYMPTOM = (
 )
 """For each symptom, the commands whose output would show its cause; the most useful first."""
 MAX_COMMANDS = 2
+_EXPLAINED_TRIGGERS = (Trigger.SHUT_DOWN, Trigger.DAEMON_DIED, Trigger.CRASHED)
 
 
 def commands_to_request(
@@ -222,6 +223,8 @@ def commands_to_request(
     none if the first finding is a cause and not just a symptom. Only the log shows why a fence device
     fails, so it is requested even if the device is the cause."""
     if not causes:
+        return ()
+    if (incident := causes[0].incident) and incident.trigger in _EXPLAINED_TRIGGERS:
         return ()
     finding, nodes = causes[0].finding, parts_by_node(parts)
     root_role = causal_role(finding)

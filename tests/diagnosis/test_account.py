@@ -39,3 +39,23 @@ def test_pasted_journals(run, tmp_path, name):
     (logged,) = run("history", paste)["incidents"]
     assert identity(run("diagnose", paste)["findings"][0]["incident"]) == identity(logged)
     assert identity(run("why", logged["node"], paste)["incident"]) == identity(logged)
+
+
+def test_all_formats_of_a_bundle(run, monkeypatch):
+    monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())
+    bundle = FIXTURES / "bundles" / "fenced-crmsh4.tar.xz"
+    logged = run("history", bundle)["incidents"][-1]
+    first, *others = run("diagnose", bundle)["findings"]
+    assert (
+        identity(first["incident"])
+        == identity(logged)
+        == identity(run("why", "node2", bundle)["incident"])
+    )
+    # Each node misses the other, which is one fault.
+    assert [one["follows_from"] for one in others if one["code"] == "RUN029"] == ["RUN029"]
+    for form in "human", "nagios":
+        assert f"RUN029 {logged['cause']}" in " ".join(run("diagnose", bundle, form=form).split())
+    assert logged["cause"] in run("diagnose", bundle, form="html").partition("</header>")[0]
+    assert 'first_cause{code="RUN029",trigger="cut-off"} 1' in run(
+        "diagnose", bundle, form="prometheus"
+    )

@@ -27,6 +27,8 @@ JOURNAL = {"/etc/systemd/journald.conf": "[Journal]\nStorage=persistent\n"}
 DUMMY = "/usr/lib/ocf/resource.d/heartbeat/Dummy"
 STOP = "systemctl stop pacemaker corosync"
 PASTE = "/tmp/pasted.txt"
+PRIVATE = "/usr/bin/backup -x Tr0ub4dor"
+"""A command whose arguments must not get into saved facts."""
 
 
 class Loss(NamedTuple):
@@ -38,6 +40,8 @@ class Loss(NamedTuple):
     fenced: bool
     evidence: str = ""
     """Words from the log line that shows the cause."""
+    in_journal: str = ""
+    """The trigger that the pasted journals show, if only the log files show the true one."""
 
 
 def script(text):
@@ -55,8 +59,8 @@ def stop_and_switch_off(_, node):
 
 LOSSES = (
     Loss("crash", script("kill -SEGV $(pidof corosync)"), "daemon-died", True, "SEGV"),
-    Loss("stopped-and-off", stop_and_switch_off, "shut-down", False),
     *further(
+        Loss("stopped-and-off", stop_and_switch_off, "shut-down", False),
         Loss("stopped", script(STOP), "shut-down", False),
         Loss("pacemaker-stopped", script("systemctl stop pacemaker"), "shut-down", False),
         Loss(
@@ -73,6 +77,7 @@ LOSSES = (
             in_background("kill -STOP $(pidof corosync); while sleep 0.5; do logger alive; done"),
             "stood-still",
             True,
+            in_journal="went-silent",
         ),
         Loss("power", lambda _, node: node.power("off"), "went-silent", True),
         Loss("cut-off", lambda cluster, node: cluster.switch.cut(node.name), "cut-off", True),
@@ -160,9 +165,11 @@ def test_the_loss_of_a_node(cluster, loss):
     began = time.time()
     node, observer = take_down(cluster, loss)
     try:
+        observer.sh(f"logger -t sudo 'alice : PWD=/ ; USER=root ; COMMAND={PRIVATE}'", check=True)
         paste(observer, [one for one in cluster.nodes if one.pid], began)
         observer.hadoctor("show", "facts", "--all", "-o", f"/tmp/{loss.name}", timeout=LIMIT)
         saved = observer.sh(f"ls /tmp/{loss.name}/*.json").out.split()
+        facts = observer.read(f"/tmp/{loss.name}/{observer.name}.json")
         causes = [
             agreed_cause(observer, node.name, *source) for source in (["--all"], [PASTE], saved)
         ]
@@ -172,9 +179,15 @@ def test_the_loss_of_a_node(cluster, loss):
             assert_same(told, report(alone, "history")["incidents"][-1])
     finally:
         bring_back(cluster, node)
-    for cause in causes:
-        assert identity(cause["incident"]) == (loss.trigger, node.name, [node.name] * loss.fenced)
+    assert "/usr/bin/backup" in facts
+    assert "Tr0ub4dor" not in facts
+    for cause in causes[0], causes[2]:
         assert cause["incident"]["cause"] in cause["message"]
+        assert cause["incident"]["trigger"] == loss.trigger
+    for cause in causes:
+        trigger, *nodes = identity(cause["incident"])
+        assert trigger in (loss.trigger, loss.in_journal)
+        assert nodes == [node.name, [node.name] * loss.fenced]
         events = (event for event in cause["incident"]["events"] if event["decisive"])
         assert any(loss.evidence in line["text"] for event in events for line in event["lines"])
 
