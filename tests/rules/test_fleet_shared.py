@@ -57,7 +57,7 @@ def test_derived_addresses_are_those_of_the_daemon() -> None:
             file = Corosync(parse(Source(row["file"], data), TARGETS[target]), TARGETS[target])
             if row["started"] and file.transport == "udp":
                 looked += 1
-                assert {(str(g.what), g.port) for g in multicast_groups(file)} == theirs, row[
+                assert {(str(g.address), g.port) for g in multicast_groups(file)} == theirs, row[
                     "file"
                 ]
     assert looked > 50
