@@ -152,7 +152,14 @@ MORE = (
         "RUN017",
         ("Failed to load environment files",),
     ),
-    Fault("frozen", "systemctl freeze corosync", "RUN023", ("systemctl thaw corosync",)),
+    Fault(
+        "frozen",
+        # By default, corosync leaves the control group of its unit, and so cannot be frozen.
+        f"printf 'system {{\\nmove_to_root_cgroup: no\\n}}\\n' >> {CONF};"
+        " systemctl restart corosync; systemctl freeze corosync",
+        "RUN023",
+        ("systemctl thaw corosync",),
+    ),
     Fault(
         "falsetickers",
         chrony_with(f"server {SERVERS[0]} iburst", f"server {SERVERS[1]} iburst offset 5"),

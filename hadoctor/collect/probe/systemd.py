@@ -13,6 +13,7 @@ from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.tasks import LogExcerpt, possible_units, read_journal
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.events import (
     CONTEXT_LINES,
@@ -286,6 +287,13 @@ SIGNALS = dict(
     enumerate("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(), 1)
 ) | {24: "XCPU", 25: "XFSZ", 31: "SYS"}
 """The names of Linux's signals, by number."""
+_NOT_UP = (
+    Condition.COROSYNC_DOWN
+    | Condition.PACEMAKER_DOWN
+    | Condition.PACEMAKER_FAILING
+    | Condition.SBD_DOWN
+    | Condition.QDEVICE_LOST
+)
 _ENDED_BY_SIGNAL = ("2", "3")
 """The values of ExecMainCode for CLD_KILLED and CLD_DUMPED."""
 _FAILED_COMMAND = re.compile(
@@ -401,7 +409,8 @@ def _with_last_run(world: World, service: Service, values: Mapping[str, str]) ->
         return service
     end = records[-1].time
     if service.result in ("signal", "core-dump", "oom-kill"):
-        # A daemon that is killed logs no reason, and its older lines are about something else.
+        # Only an error just before the signal, such as a failed assertion, can be its reason.
+        telling = [record for record in telling if error_lines([record.line])]
         pid = values.get("ExecMainPID", "")
         kernel = _journal(
             world, int(end) - 60, int(end) + 5, ["_TRANSPORT=kernel"], f"[{pid}]", f"process {pid} "
@@ -410,7 +419,9 @@ def _with_last_run(world: World, service: Service, values: Mapping[str, str]) ->
     elif telling:
         end = next((line.time for line in telling[::-1] if line.program != "systemd"), end)
     seconds = RUNNING_SECONDS if service.active == "active" else LAST_LINES_SECONDS
-    last = [record.line for record in telling if record.time >= end - seconds]
+    last = [
+        record.line.removeprefix("systemd: ") for record in telling if record.time >= end - seconds
+    ]
     return service._replace(last_lines=lines_to_quote(last), log_age=max(0.0, world.now() - end))
 
 
@@ -428,7 +439,8 @@ def lines_to_quote(last: list[str]) -> tuple[str, ...]:
     otherwise the final lines. Lines that differ only in numbers count as one."""
     latest = {re.sub(r"\d+", "", line): line for line in last}
     distinct = list(latest.values())
-    explained = [line for line in distinct if explain_message(line)]
+    meanings = {line: explain_message(line) for line in distinct}
+    explained = [line for line, meaning in meanings.items() if meaning and meaning.causes & _NOT_UP]
     errors = list(dict.fromkeys((*explained[-1:], *error_lines(distinct))))[:CONTEXT_LINES]
     final = [line for line in dict.fromkeys(last[::-1]) if line in distinct][:CONTEXT_LINES]
     return tuple(map(quotable, errors or final[::-1]))

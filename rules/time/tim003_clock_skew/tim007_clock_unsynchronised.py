@@ -44,6 +44,7 @@ from collections.abc import Callable
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.logs.events import error_lines
 from hadoctor.facts.node.host import Clock, Synchronization, TimeSource
 from hadoctor.facts.node.services import with_last_lines
 from hadoctor.facts.node.wording import evidence
@@ -89,7 +90,11 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         )
         return
     message, advice = _reason(name, state)
-    if state.reachable and state.unselected:
+    if state.unresolved:
+        at = evidence("chronyc activity", "sources with unknown address")
+    elif not all(source.synchronized for source in state.unselected):
+        at = evidence("chronyc ntpdata", "Leap status: Not synchronised")
+    elif state.reachable and state.unselected:
         marks = (f"{source.mark} {source.address}".strip() for source in state.unselected)
         at = evidence("chronyc sources" if daemon.kind == "chrony" else "ntpq -p", listed(marks, 4))
     finding = Finding(
@@ -99,7 +104,10 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         fix=guided(advice),
         about=() if isinstance(interfaces, Unknown) else _interfaces_to(state.servers, interfaces),
     )
-    yield with_last_lines(finding, daemon.service)
+    # Besides errors, a time daemon logs little more than its start.
+    unit = daemon.service
+    errors = unit._replace(last_lines=tuple(error_lines(unit.last_lines))) if unit else None
+    yield with_last_lines(finding, errors)
 
 
 def _reason(name: str, state: Synchronization) -> tuple[str, str]:

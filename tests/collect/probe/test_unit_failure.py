@@ -56,6 +56,7 @@ def test_the_kernel_says_why_a_daemon_was_killed():
         SHOW: "LoadState=loaded\nInvocationID=ab12\nExecMainPID=77\nExecMainCode=2\n",
         f"{JOURNAL} --since=@0 _SYSTEMD_INVOCATION_ID=ab12 + _UID=0 INVOCATION_ID=ab12": journal(
             (100, "corosync", "[KNET  ] pmtud: cannot send"),
+            (899, "corosync", "[VOTEQ ] Waiting for all cluster members. Current votes: 1"),
             (900, "systemd", "corosync.service: Main process exited, code=killed, status=9/KILL"),
         ),
         f"{JOURNAL} --since=@840 --until=@905 _TRANSPORT=kernel": journal(
