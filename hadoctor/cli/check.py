@@ -254,7 +254,11 @@ def run_check(options: Options) -> NoReturn:
     streamed = None if baseline or fixer or targets.distribution else streaming_writer(options)
     with fixer.handling_stops() if fixer else nullcontext(), _progress("checking", options):
         report = run(
-            subjects, rules, targets, settings, early=streamed.write_findings if streamed else None
+            subjects,
+            rules,
+            targets,
+            settings,
+            on_final_findings=streamed.write_findings if streamed else None,
         )
         if uncounted:
             from hadoctor.engine.run import with_uncounted

@@ -32,7 +32,7 @@ class Member(NamedTuple):
     inputs: tuple[Subject | Input, ...]
     """The configurations of the node, followed by the node itself."""
     targets: Targets
-    undecided: Mapping[str, str] = {}
+    undecided_rules: Mapping[str, str] = {}
     """The codes and layers of rules that lack the facts to find anything here, each with the reason."""
 
     @property
@@ -204,8 +204,8 @@ class Roster:
         """The member's name for each name under which a node is known."""
         for member in members:
             running = member.facts.get(RunningMap)
-            if isinstance(running, RunningMap) and running.own:
-                self.aliases.setdefault(running.own.name, member.name)
+            if isinstance(running, RunningMap) and running.local_node:
+                self.aliases.setdefault(running.local_node.name, member.name)
         self.aliases.update({name: name for name in self.names})
 
     def owner(self, at: Span) -> str:
@@ -221,11 +221,11 @@ class Roster:
             frozenset(
                 frozenset(self._files.get(file, file) for file in pair) for pair in file_pairs
             )
-            for file_pairs in (data.pairs, data.separated)
+            for file_pairs in (data.pairs, data.separated_pairs)
         )
-        return Paths(pairs, data.exact, separated)
+        return Paths(pairs, data.is_observed, separated)
 
-    def named(self, reported: Reported) -> frozenset[str]:
+    def nodes_about(self, reported: Reported) -> frozenset[str]:
         """Returns the nodes that a finding is about. Unknown names stay as they are."""
         names = [thing.name for thing in reported.finding.about if thing.kind is ThingKind.NODE]
         if isinstance(reported.finding.data, FailedOn):

@@ -223,7 +223,7 @@ class _IncidentLinker:
 
     def _sign(self, reported: Reported, incident: Incident, down: frozenset[str]) -> _Sign | None:
         """Returns how a finding shows that one of the nodes `down` is down, or None if it does not."""
-        shows, named = causal_role(reported).shows, self._hosts(self.roster.named(reported))
+        shows, named = causal_role(reported).shows, self._hosts(self.roster.nodes_about(reported))
         is_death = incident.trigger is Trigger.DAEMON_DIED and bool(reported.finding.shows)
         # The role leaves out what a logged message also gives the reason for.
         shows |= reported.finding.shows & Condition.DAEMON_KILLED
@@ -269,7 +269,7 @@ class _IncidentLinker:
                     or root.finding.by_exclusion
                     or isinstance(root.finding.data, Trail)
                 )
-                and frozenset() < self._hosts(self.roster.named(root)) <= down
+                and frozenset() < self._hosts(self.roster.nodes_about(root)) <= down
             )
             if is_silence or (
                 shown[0][1] is root
@@ -325,7 +325,7 @@ class _IncidentLinker:
             if advice and finding.fix and not finding.fix.edits:
                 return finding._replace(fix=guided(f"{advice}. Afterwards: {finding.fix.title}"))
             return finding
-        names = sorted(self.roster.named(root))
+        names = sorted(self.roster.nodes_about(root))
         if not frozenset() < self._hosts(names) <= went_down:
             return finding
         if isinstance(finding.data, Alive) and not orderly:

@@ -103,7 +103,9 @@ def _build_member(
     undecided_layers = (
         {"names": NOT_COLLECTED.why} if cluster_member.facts.get(Hosts) is NOT_COLLECTED else {}
     )
-    return cluster_member._replace(undecided={**captures[0].undecided, **undecided_layers})
+    return cluster_member._replace(
+        undecided_rules={**captures[0].undecided_rules, **undecided_layers}
+    )
 
 
 def _origin_of(capture: NodeCapture, *, used: bool = False) -> BundleOrigin:
@@ -136,7 +138,7 @@ class NodeCapture(NamedTuple):
     node: NodeSnapshot
     zone: int = 0
     """The node's time zone, in seconds east of UTC."""
-    undecided: Mapping[str, str] = {}
+    undecided_rules: Mapping[str, str] = {}
     """The rules that may miss defects with this data, each with the reason."""
     cleaned: bool = False
     """Whether host names and addresses were obfuscated, as by `sos clean`."""

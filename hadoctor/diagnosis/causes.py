@@ -522,9 +522,9 @@ NodePath = frozenset[str]
 def causes_on_paths(symptom: LocatedFinding, causes: Mapping[int, LocatedFinding]) -> list[int]:
     """Returns the positions of the `causes` that cut the paths of `symptom`, the best one first."""
     by_path = [_causes_cutting(causes, symptom, path) for path in _symptom_paths(symptom)]
-    # Every path needs a cause, unless the paths were only inferred (not `exact`) and may include some that
+    # Every path needs a cause, unless the paths were only inferred (not observed) and may include some that
     # work.
-    if not all(by_path) and (symptom.paths is None or symptom.paths.exact):
+    if not all(by_path) and (symptom.paths is None or symptom.paths.is_observed):
         return []
     return sorted(
         {n for positions in by_path for n in positions},
@@ -581,7 +581,7 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
         # A ring needs all paths, so corosync drops the node at one end of a broken path. That node
         # then also loses the nodes that it can still reach.
         absent = symptom.role.is_peer_symptom and bool(symptom.role.shows & Condition.NODE_ABSENT)
-        return path in cause.paths.pairs or (absent and path in cause.paths.separated)
+        return path in cause.paths.pairs or (absent and path in cause.paths.separated_pairs)
     # A cause that names no peer cuts all paths of its node. One that names peers cuts only the paths to
     # them.
     if cause.role.compares_nodes or not cause.named_nodes:

@@ -649,7 +649,7 @@ class NodeComparer:
 
     def _faulty_nodes(self, cause: Cause) -> list[str]:
         """Returns the examined nodes that a cause names, or else those that it is on."""
-        blamed = self._roster.named(cause.finding) or cause.finding.on
+        blamed = self._roster.nodes_about(cause.finding) or cause.finding.on
         return [name for name in self._members if name in blamed]
 
     def _flatten(self, name: str) -> FlatSnapshot:

@@ -307,7 +307,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             continue
         finding_role, named, paths = (
             causal_role(reported),
-            roster.named(reported),
+            roster.nodes_about(reported),
             roster.paths(reported),
         )
         for at in (reported.finding.at, *reported.copies):
@@ -317,7 +317,9 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     comparisons = [finding.reported for finding in placed if finding.role.compares_nodes]
     for reported, blamed, paths in merge_measurements(measured, comparisons, roster):
         placed.append(
-            LocatedFinding(reported, causal_role(reported), blamed, roster.named(reported), paths)
+            LocatedFinding(
+                reported, causal_role(reported), blamed, roster.nodes_about(reported), paths
+            )
         )
     reporters: dict[Hashable, set[str]] = {}
     for finding in placed:
@@ -396,7 +398,7 @@ def merge_measurements(
 
     def with_nodes(reported: Reported) -> _PathFinding:
         return _PathFinding(
-            reported, frozenset({roster.owner(reported.finding.at)}), roster.named(reported)
+            reported, frozenset({roster.owner(reported.finding.at)}), roster.nodes_about(reported)
         )
 
     groups: dict[tuple[str, tuple[Thing, ...]], list[_PathFinding]] = {}
@@ -479,4 +481,4 @@ def _merge_group(
     separated = frozenset(
         frozenset((node, name)) for node in blamed for name in roster.names if node != name
     )
-    return first.reported._replace(finding=finding), blamed, Paths(pairs, separated=separated)
+    return first.reported._replace(finding=finding), blamed, Paths(pairs, separated_pairs=separated)

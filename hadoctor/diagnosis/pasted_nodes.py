@@ -196,7 +196,7 @@ def pasted_members(
         member = _build_member(node, prefix, configurations, targets(installed_targets(node)))
         # These rules, and the layer "names", may miss defects in pasted text.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
-        yield member._replace(undecided=codes)
+        yield member._replace(undecided_rules=codes)
 
 
 def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:

@@ -179,8 +179,10 @@ def _undecided_checks(report: Report, members: Sequence[Member]) -> Iterator[Ski
     sure."""
     without_findings = sorted(report.checked - {reported.code for reported in report.findings})
     for member in members:
-        for code in without_findings if member.undecided else ():
-            why = member.undecided.get(layer_of_code(code)) or member.undecided.get(code)
+        for code in without_findings if member.undecided_rules else ():
+            why = member.undecided_rules.get(layer_of_code(code)) or member.undecided_rules.get(
+                code
+            )
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, member.subject.input.path)
 

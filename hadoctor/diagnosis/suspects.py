@@ -224,7 +224,7 @@ class SuspectFinder:
             if shows & condition
             for name in names
         }
-        nodes = frozenset(cause.finding.on) or self._roster.named(cause.finding)
+        nodes = frozenset(cause.finding.on) or self._roster.nodes_about(cause.finding)
         # A finding that shows no condition, or that causes one, is itself the reason. A comparison of nodes
         # is not: it may find the broken path, but not what broke it.
         explained = not root.shows or bool(root.causes and not root.compares_nodes)

@@ -56,15 +56,15 @@ def run(
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     *,
     per_node: bool = False,
-    early: Callable[[list[Reported]], None] | None = None,
+    on_final_findings: Callable[[list[Reported]], None] | None = None,
     routes: Mapping[str, SshRoute] | None = None,
     source: tuple[str, ...] | None = None,
 ) -> Report:
     """Checks all inputs.
 
     `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
-    several nodes share is reported once for each of them. `early` is called with findings as soon as they
-    are final; the report has them too. `routes` and `source` are passed to `with_reasons`."""
+    several nodes share is reported once for each of them. `on_final_findings` is called with findings as
+    soon as they are final; the report has them too. `routes` and `source` are passed to `with_reasons`."""
     from hadoctor import __version__
 
     all_inputs = tuple(with_parts(inputs))
@@ -99,8 +99,12 @@ def run(
         total.add(results)
         # The findings of saved nodes are not final yet: `deduplicate` may merge them with those of other
         # nodes. Nor are those of a node, which another finding may make unnecessary.
-        if early and group.scope != NODE and not any(member.saved for member in group.members):
-            early(_unsuppressed(deduplicate(results.found, ()), by_file))
+        if (
+            on_final_findings
+            and group.scope != NODE
+            and not any(member.saved for member in group.members)
+        ):
+            on_final_findings(_unsuppressed(deduplicate(results.found, ()), by_file))
         if group.scope == FLEET:
             clusters = _cluster_files(group)
         elif group.scope == PEERS and not per_node:

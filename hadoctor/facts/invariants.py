@@ -286,9 +286,9 @@ def _links(facts: Facts) -> Results:
     up = {(link.nodeid, link.link) for link in knet.links if link.connected and link.enabled}
     expected = {(link.nodeid, link.link) for link in knet.links}
     # knet lists only the links that it could set up, so the nodelist is needed too.
-    if knet.links and running.own:
-        own = running.addresses(running.own).keys()
-        others = (entry for entry in running.nodes if entry != running.own)
+    if knet.links and running.local_node:
+        own = running.addresses(running.local_node).keys()
+        others = (entry for entry in running.nodes if entry != running.local_node)
         expected |= {(entry.nodeid, n) for entry in others for n in own & running.addresses(entry)}
     for nodeid, number in sorted(expected - up):
         if nodeid in (running.joined or knet.connected_nodeids):

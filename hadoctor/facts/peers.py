@@ -36,10 +36,10 @@ class Paths(NamedTuple):
 
     pairs: frozenset[frozenset[str]]
     """The pairs of nodes that cannot communicate. Each node is named by its `Peer.file`."""
-    exact: bool = True
+    is_observed: bool = True
     """False if the pairs are only inferred from who is in which ring. One bad path can split a ring, which
     also separates nodes whose own path works."""
-    separated: frozenset[frozenset[str]] = frozenset()
+    separated_pairs: frozenset[frozenset[str]] = frozenset()
     """The pairs that are in different rings as a result."""
 
 

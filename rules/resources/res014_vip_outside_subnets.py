@@ -92,7 +92,7 @@ def vip_outside_subnets(
     running: RunningMap | Unknown,
     cluster: ClusterState | Unknown,
 ) -> Findings:
-    own_node = None if isinstance(running, Unknown) else running.own
+    own_node = None if isinstance(running, Unknown) else running.local_node
     own_names = {identity.hostname.lower(), *(() if own_node is None else (own_node.name.lower(),))}
     is_banned_here = make_exclusion_test(pacemaker, own_names)
     agent_types = {

@@ -49,7 +49,7 @@ from hadoctor.thing import resources
     when=When.NOW,
 )
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
-    own_name = cluster.name_of(running.own.nodeid) if running.own else None
+    own_name = cluster.name_of(running.local_node.nodeid) if running.local_node else None
     # `at_work` means that Pacemaker is still starting or stopping resources.
     if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:
         return

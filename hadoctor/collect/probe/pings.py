@@ -223,7 +223,7 @@ def _unresolved_addresses(world: World, peers: list[str]) -> tuple[str, ...]:
 
 
 def _peer_addresses(world: World, cmap: RunningMap) -> list[str]:
-    own_node, conf, interfaces = cmap.own, read_corosync_conf(world), own_interfaces(world)
+    own_node, conf, interfaces = cmap.local_node, read_corosync_conf(world), own_interfaces(world)
     texts = [
         text for node in cmap.nodes if node != own_node for text in cmap.addresses(node).values()
     ]

@@ -339,5 +339,5 @@ def running_nodes(visits: Sequence[NodeResult], unreachable: Sequence[Unreachabl
     if others or not unnamed or not isinstance(running, RunningMap):
         return []
     user = route.destination.removesuffix(route.host)
-    peers = (node.name for node in running.nodes[:MAX_NODES] if node != running.own)
+    peers = (node.name for node in running.nodes[:MAX_NODES] if node != running.local_node)
     return [route.destination or first.name, *(user + peer for peer in peers if is_host(peer))]

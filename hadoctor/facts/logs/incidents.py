@@ -83,7 +83,7 @@ class Incident(NamedTuple):
     outages: tuple[Outage, ...] = ()
     unknown: tuple[str, ...] = ()
     """The questions that the logs cannot answer."""
-    wanted: tuple[str, ...] = ()
+    logs_wanted_from: tuple[str, ...] = ()
     """The nodes whose missing logs would answer those questions."""
     advice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()

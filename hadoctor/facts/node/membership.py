@@ -60,7 +60,7 @@ def other_nodes(
 ) -> tuple[Absent, ...]:
     """Returns all other nodes as absent, for a corosync without a ring. If none is known, the result is one
     placeholder, 'another node'."""
-    nodes = (node for node in running.nodes if node != running.own)
+    nodes = (node for node in running.nodes if node != running.local_node)
     missing = tuple(_describe_absent(node, running, links, routes) for node in nodes)
     return missing or (Absent("another node", "", "", (), one_way=False),)
 

@@ -213,7 +213,7 @@ def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNo
         running.member(running.local_nodeid),
         {(route.link, route.peer_in_nodelist): route for route in routes.routes},
     )
-    for node in (node for node in running.nodes if local_member and node != running.own):
+    for node in (node for node in running.nodes if local_member and node != running.local_node):
         member = running.member(node.nodeid)
         for link, text in running.addresses(node).items():
             route, peer = route_by_peer.get((link, text)), parse(text)
@@ -232,7 +232,9 @@ def _flows_not_in_nodelist(
 ) -> tuple[Flow, ...]:
     """Returns the flows that reach corosync from hosts that are not in the nodelist; empty unless the
     addresses of all nodes are known."""
-    listed = sum(len(running.addresses(node)) for node in running.nodes if node != running.own)
+    listed = sum(
+        len(running.addresses(node)) for node in running.nodes if node != running.local_node
+    )
     if not node_routes or len(node_routes) < listed:
         return ()
     local = {route.own for _, route in node_routes}

@@ -115,7 +115,7 @@ class RunningMap(NamedTuple):
         return tuple(map(self._node, sorted(positions)))
 
     @property
-    def own(self) -> RunningNode | None:
+    def local_node(self) -> RunningNode | None:
         """Returns this node's entry in the running nodelist."""
         position = self.keys.get("nodelist.local_node_pos", "")
         start = f"nodelist.node.{position}."
@@ -135,7 +135,7 @@ class RunningMap(NamedTuple):
     @property
     def local_nodeid(self) -> int:
         """Returns the ID of this node; 0 if unknown."""
-        node = self.own
+        node = self.local_node
         reported = parse_unsigned(self.keys.get("runtime.votequorum.this_node_id"))
         return reported or (node.nodeid if node is not None else 0)
 

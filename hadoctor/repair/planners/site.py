@@ -102,7 +102,8 @@ class ClusterContext(NamedTuple):
                 running = cluster = quorum = Unknown("it belongs to another cluster")
         listed = () if isinstance(running, Unknown) else running.nodes
         names = [node.name for node in listed]
-        local = "" if isinstance(running, Unknown) or not running.own else running.own.name
+        entry = None if isinstance(running, Unknown) else running.local_node
+        local = entry.name if entry else ""
         device = not isinstance(running, Unknown) and "quorum.device.model" in running.keys
         if not isinstance(conf, Unknown):
             names = names or [node.label for node in conf.nodes]
@@ -142,9 +143,9 @@ def runs_sample(running: RunningMap) -> bool:
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
     """Returns whether corosync runs as another node than `name`; its nodelist may then name other hosts."""
-    if isinstance(running, Unknown) or running.own is None:
+    if isinstance(running, Unknown) or running.local_node is None:
         return False
-    return running.own.name != name or runs_sample(running)
+    return running.local_node.name != name or runs_sample(running)
 
 
 def local_name(

@@ -184,8 +184,8 @@ def _fetch_key(
     if isinstance(key, Unknown) or not key.digest:
         raise RefusedError(f"{origin} has no usable key in {path}")
     addresses: list[str] = []
-    if not isinstance(settings, Unknown) and settings.own:
-        addresses += settings.addresses(settings.own).values()
+    if not isinstance(settings, Unknown) and settings.local_node:
+        addresses += settings.addresses(settings.local_node).values()
     place = (origin, path, addresses[:MAX_SSH_ADDRESSES])
     monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
 

@@ -115,7 +115,7 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
         ],
         "outages": [_outage_object(outage, history) for outage in incident.outages],
         "unknown": list(incident.unknown),
-        "wanted": list(incident.wanted),
+        "wanted": list(incident.logs_wanted_from),
         "advice": list(words.next_steps(incident)),
     }
 

@@ -154,8 +154,8 @@ def log_text(line: Line) -> str:
 
 
 def next_steps(incident: Incident) -> Iterator[str]:
-    if incident.wanted:
-        yield f"add the complete logs of {listed(incident.wanted)}, which may show the cause"
+    if incident.logs_wanted_from:
+        yield f"add the complete logs of {listed(incident.logs_wanted_from)}, which may show the cause"
     yield from incident.advice
 
 

@@ -246,11 +246,11 @@ def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
     """Yields each link that a node reports as down, with the ids of its ends in both orders."""
     for observer in cluster.observers:
         links, running = first_fact(KnetLinks, observer), first_fact(RunningMap, observer)
-        if links and running and running.own:
+        if links and running and running.local_node:
             for link in links.links:
                 if link.enabled and not link.connected:
-                    yield link.link, running.own.nodeid, link.nodeid
-                    yield link.link, link.nodeid, running.own.nodeid
+                    yield link.link, running.local_node.nodeid, link.nodeid
+                    yield link.link, link.nodeid, running.local_node.nodeid
 
 
 def _state_cell(cluster: DrawnCluster, name: str, node: NodelistNode | None) -> Html:

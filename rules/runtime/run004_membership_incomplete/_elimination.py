@@ -127,7 +127,7 @@ class MissingNodeFacts(NamedTuple):
         peers = {
             node.name: node.nodeid in running.joined
             for node in running.nodes
-            if node != running.own
+            if node != running.local_node
         }
         members = [name for name, joined in peers.items() if joined and name not in names]
         pairs = [(peer, self.evidence_for(peer)) for peer in absent]

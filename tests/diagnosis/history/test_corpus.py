@@ -135,7 +135,7 @@ def assert_not_wrong(name, found):
     assert len(found) <= len(true)
     for incident in found:
         if incident.trigger.value == "unknown":
-            assert incident.unknown or incident.wanted
+            assert incident.unknown or incident.logs_wanted_from
             continue
         alike = [one for one in true if one["trigger"] == incident.trigger.value]
         # The end of a log can be lost, which the report of a silent node says.

@@ -91,7 +91,7 @@ def test_without_the_victims_log_no_other_cause_is_told(tmp_path, name):
     for incident in told(tmp_path, CASES[name], only=("ash", "elm")).incidents:
         assert incident.trigger.value in ("unknown", ENDS[name][0].split()[0])
         if incident.trigger.value == "unknown" and incident.fenced and "start-up" not in name:
-            assert "oak" in incident.wanted
+            assert "oak" in incident.logs_wanted_from
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -138,13 +138,13 @@ def test_silence_in_a_selection_of_lines_means_nothing(tmp_path):
     (loss,) = find_losses(
         EventIndex([log._replace(covered_periods=()) for log in read_log_folder(tmp_path)])
     )
-    assert (loss.incident.trigger.value, loss.incident.wanted) == ("unknown", ("oak",))
+    assert (loss.incident.trigger.value, loss.incident.logs_wanted_from) == ("unknown", ("oak",))
 
 
 def test_a_log_that_begins_with_the_boot_does_not_show_the_cause(tmp_path):
     since_the_boot = [entry for entry in FENCED if entry[1] != "oak" or entry[0] > 0]
     (incident,) = told(tmp_path, since_the_boot, say(-5000, "ash", "cron[2]: hello")).incidents
-    assert (incident.trigger.value, incident.wanted) == ("unknown", ("oak",))
+    assert (incident.trigger.value, incident.logs_wanted_from) == ("unknown", ("oak",))
 
 
 def test_a_restart_of_journald_is_no_boot(tmp_path):

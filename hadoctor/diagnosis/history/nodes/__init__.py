@@ -109,13 +109,13 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     incident = Incident(
         cause.trigger,
         sentence + fencing.failure_clause(record) + _closing_clause(case, cause),
-        # `blamed` is None if the node at fault is unknown, and empty if it is the absent node.
-        None if cause.blamed is None else cause.blamed or node,
+        # `node_at_fault` is None if it is unknown, and empty if it is the absent node.
+        None if cause.node_at_fault is None else cause.node_at_fault or node,
         cause.start,
         max([absence.end, *(step.time for step in steps)]),
         tuple(steps),
         unknown=cause.unknown,
-        wanted=cause.wanted,
+        logs_wanted_from=cause.logs_wanted_from,
         advice=(
             *fencing.failure_advice(record),
             *_fencing_setup_advice(case, cause),
@@ -460,7 +460,9 @@ def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
         tuple(steps),
         tuple(outage for incident in incidents for outage in incident.outages),
         unknown,
-        tuple(dict.fromkeys(wanted for incident in incidents for wanted in incident.wanted)),
+        tuple(
+            dict.fromkeys(wanted for incident in incidents for wanted in incident.logs_wanted_from)
+        ),
         advice,
         fenced,
         tuple(resource for incident in incidents for resource in incident.resources),

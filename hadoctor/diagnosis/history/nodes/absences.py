@@ -453,7 +453,10 @@ def with_guests(
         end=max([incident.end, *(step.time for step in steps)]),
         outages=(*incident.outages, *outages.values()),
         resources=(*incident.resources, *outages),
-        wanted=(*incident.wanted, *sorted(missing - set(incident.wanted))),
+        logs_wanted_from=(
+            *incident.logs_wanted_from,
+            *sorted(missing - set(incident.logs_wanted_from)),
+        ),
     )
 
 

@@ -170,8 +170,8 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         suspect or case.restart or case.absence.first("watchdog-reset")
     )
     if is_undecided:
-        return cause._replace(trigger=Trigger.UNKNOWN, blamed=None)
-    return cause._replace(blamed=blamed, suspect=suspect)
+        return cause._replace(trigger=Trigger.UNKNOWN, node_at_fault=None)
+    return cause._replace(node_at_fault=blamed, suspect=suspect)
 
 
 def _qdevice_steps(case: AbsenceCase, quorum_loss: NodeEvent) -> list[Step]:
@@ -357,7 +357,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
     stated_reason = fencing.decision.get("cause") if fencing.decision else ""
     if stated_reason and not split and not fencing.reason_part("absent"):
         text = f'the scheduler declared {case.subject} unclean: "{stated_reason.removeprefix("because ")}"'
-        return AbsenceCause(Trigger.UNKNOWN, text, case.onset, wanted=wanted)
+        return AbsenceCause(Trigger.UNKNOWN, text, case.onset, logs_wanted_from=wanted)
     text = f"{case.subject} dropped out of the cluster; these logs do not show why"
     unknown = (f"whether {case.node} crashed, stood still or was cut off",)
     observers = sorted({view.node for view in split.views}) if split else []
@@ -374,7 +374,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         Trigger.UNKNOWN, text, case.onset, (), unknown, (), wanted, conjunction="after"
     )
     return (
-        cause._replace(blamed=None)
+        cause._replace(node_at_fault=None)
         if is_undecided or not case.events.is_real_name(case.node)
         else cause
     )
@@ -418,7 +418,12 @@ def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
         text = f"{case.subject} left the cluster in an orderly way"
         unknown = (f"who or what stopped corosync on {case.node}",)
         return AbsenceCause(
-            Trigger.SHUT_DOWN, text, case.split.time, (), unknown, wanted=case.missing_logs
+            Trigger.SHUT_DOWN,
+            text,
+            case.split.time,
+            (),
+            unknown,
+            logs_wanted_from=case.missing_logs,
         )
     return None
 

@@ -227,7 +227,8 @@ def _failure_reason(record: FencingRecord) -> str:
 
 
 class AbsenceCause(NamedTuple):
-    """The cause of an absence. `unknown`, `advice` and `wanted` have the same meaning as in `Incident`."""
+    """The cause of an absence. `unknown`, `advice` and `logs_wanted_from` have the same meaning as in
+    `Incident`."""
 
     trigger: Trigger
     text: str
@@ -236,10 +237,10 @@ class AbsenceCause(NamedTuple):
     steps: tuple[Step, ...] = ()
     unknown: tuple[str, ...] = ()
     advice: tuple[str, ...] = ()
-    wanted: tuple[str, ...] = ()
+    logs_wanted_from: tuple[str, ...] = ()
     down_at: float | None = None
     """The time from which the node was certainly down."""
-    blamed: str | None = ""
+    node_at_fault: str | None = ""
     """The node at fault. An empty string means the absent node, and None means that it is unknown."""
     conjunction: str = "because"
     """The word that joins `text` to "node1 was fenced"."""

@@ -150,7 +150,7 @@ class IncidentFormatter:
         wanted = () if node in self.nodes_with_logs else (node,)
         time, suspect = first.end_time, clues[0].cause_text if clues else ""
         return Incident(
-            Trigger.FAILURE, cause, node, time, time, (), wanted=wanted, suspect=suspect
+            Trigger.FAILURE, cause, node, time, time, (), logs_wanted_from=wanted, suspect=suspect
         )
 
     def _affected_resources(self, chain: CausalChain, outages: list[Outage]) -> Iterator[str]:
@@ -269,7 +269,7 @@ def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> In
         if note.kind == "recalled" and disturbed[resource].verb == "Recover":
             cause = f"'{resource}' failed on {node} ({note.get('task')}: {note.get('result')}); {effect}"
             return incident._replace(
-                trigger=Trigger.FAILURE, cause=cause, node=node, wanted=(node,)
+                trigger=Trigger.FAILURE, cause=cause, node=node, logs_wanted_from=(node,)
             )
     for action in disturbed.values():
         if action.due_to == "resource definition change":
