@@ -12,10 +12,11 @@ from hadoctor.cli.options import Options
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import ask
 from hadoctor.collect.remote import route
-from hadoctor.collect.remote.route import READY, SshRoute
+from hadoctor.collect.remote.connection import connect
+from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
+from hadoctor.collect.remote.world import Remote
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.repair.jobs import plan_there, reached
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import planned_reversibility
@@ -48,14 +49,18 @@ def main(code: str, python: str) -> None:
     looker = Collector(Options())
     here = looker.poll()
     (node,) = here.snapshots.members
-    with reached(SshRoute()) as world:
+    with connect(SshRoute(), PROBE_AGENT) as connection:
+        world = Remote(connection)
         there = diagnose(
             local_snapshots(ask(world).node, node.targets), looker.rules, looker.settings
         )
     direct = plan_node(here.report, node.facts, Machine(), node.targets, lambda _: True)
     bypassed: list[str] = []
     watch(bypassed)
-    remote = plan_there(SshRoute(), there.report, there.facts, node.targets, lambda _: True)
+    with connect(SshRoute(), PROBE_AGENT) as connection:
+        remote = plan_node(
+            there.report, there.facts, Remote(connection), node.targets, lambda _: True
+        )
     found = {
         "python": world.python,
         "bypassed": bypassed[:],
