@@ -26,7 +26,7 @@ from hadoctor.facts.node.applications import BoundPort, Need, NeedKind, Readines
 from hadoctor.facts.node.cluster import by_resource
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import mandatory_dependencies
+from hadoctor.model.pacemaker.relations import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import (
     ABSOLUTE_PATH,
@@ -81,25 +81,6 @@ class _Path(NamedTuple):
     user: str = ""
     access: str = "r"
     certain: bool = False
-
-
-def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
-    """Returns a primitive, and all primitives without which it does not run."""
-    dependencies, found = pacemaker.cached(mandatory_dependencies), {resource: None}
-    todo = [resource]
-    while todo:
-        needed = (
-            primitive
-            for owner in todo.pop().lineage
-            for dependency in dependencies.get(owner.id, ())
-            if dependency.relation != "apart"
-            for other in pacemaker.named(dependency.other)
-            for primitive in other.primitives()
-        )
-        new = [primitive for primitive in dict.fromkeys(needed) if primitive not in found]
-        found |= dict.fromkeys(new)
-        todo += new
-    return list(found)
 
 
 def readiness(world: World) -> Readiness | Unknown:

@@ -526,3 +526,22 @@ def _colocation_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, Mandat
 
 def _is_started_or_promoted(member: ConstraintMember) -> bool:
     return member.role in (None, "Started") or is_promoted(member.role)
+
+
+def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
+    """Returns a primitive, and all primitives without which it does not run."""
+    dependencies, found = pacemaker.cached(mandatory_dependencies), {resource: None}
+    todo = [resource]
+    while todo:
+        needed = (
+            primitive
+            for owner in todo.pop().lineage
+            for dependency in dependencies.get(owner.id, ())
+            if dependency.relation != "apart"
+            for other in pacemaker.named(dependency.other)
+            for primitive in other.primitives()
+        )
+        new = [primitive for primitive in dict.fromkeys(needed) if primitive not in found]
+        found |= dict.fromkeys(new)
+        todo += new
+    return list(found)

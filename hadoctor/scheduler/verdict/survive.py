@@ -13,7 +13,6 @@ from itertools import combinations, islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.language import NOTATIONS
-from hadoctor.collect.probe.takeover import prerequisites
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.groups import pair_configurations
 from hadoctor.facts.kinds import PacemakerFile
@@ -51,6 +50,7 @@ from hadoctor.model.pacemaker.placement import (
     make_exclusion_test,
     ping_resources,
 )
+from hadoctor.model.pacemaker.relations import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.moves import (
     DownResource,

@@ -9,12 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from copy import deepcopy
+from functools import cached_property
 from itertools import islice
 from xml.etree.ElementTree import ParseError, fromstring, tostring
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.reasons import Question, Reason, Reasons, SchedulerAnswer
 from hadoctor.model.cib.load import SCHEMA_NAMES, first_release_with_schema, schema_version
+from hadoctor.model.pacemaker.relations import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.graph import TransitionOutcome, idle_outcome, predict_transition
@@ -83,6 +85,9 @@ class Search:
             [obstacle.fact() for obstacle in obstacles]
             for obstacles in goal_search.reasons.values()
         ]
+        if all_factors and goal_search.stale_replica and not confirmed:
+            last = all_factors[-1][-1]
+            all_factors[-1][-1] = last._replace(details=(*last.details, goal_search.stale_replica))
         relevant = [
             factors
             for factors in all_factors
@@ -244,6 +249,26 @@ class _GoalSearch:
                 seen.add(steps)
                 yield self._remedy(options)
 
+    @cached_property
+    def stale_replica(self) -> str:
+        """Returns a clause if the goal needs a promotion on its node, and the replica there must not be
+        promoted. Otherwise returns an empty string."""
+        objections = self.simulator.cluster.replications.objections()
+        resource = self.pacemaker.resources.get(self.goal.resource)
+        if not (resource and any(node == self.goal.node for _, node in objections)):
+            return ""
+        needed = (
+            other.id
+            for primitive in resource.primitives()
+            for other in prerequisites(self.pacemaker, primitive)
+        )
+        clauses = (
+            f"repair the replica of '{id_}' on {self.goal.node} first: {why}"
+            for id_ in needed
+            if (why := objections.get((id_, self.goal.node)))
+        )
+        return next(clauses, "")
+
     def _is_safe(self, options: Sequence[RemedyOption]) -> bool:
         """Returns whether the commands of these steps, typed as they are, promote no replica against which
         its agent or its service objects."""
@@ -251,6 +276,9 @@ class _GoalSearch:
         edits = [option.edit for option in options if option.step.commands]
         if not (objections and edits):
             return True
+        # The only other way to such a node is to separate the resource from its primary.
+        if self.stale_replica:
+            return False
         after, anyway = (self.simulator.outcome(some, settled=True).after for some in (edits, ()))
         return not any(
             after.get(id_, {}).get(node) and not anyway.get(id_, {}).get(node)
@@ -323,9 +351,15 @@ class _GoalSearch:
                 for resource in self._started_resources(last)
             )
         steps = tuple(option.step for option in options)
-        return Remedy(
-            steps, result, tuple(self._effects(first)), self.simulator.assumptions_for(last)
+        unverified = (
+            f"the replica of '{id_}' on {copy.node} has all data; if not, this loses some"
+            for id_, replication in self.simulator.cluster.replications.by_id.items()
+            for copy in replication.replicas
+            if replication.kind and not copy.is_current and not copy.objection
+            if replication.primaries and last.after.get(id_, {}).get(copy.node)
         )
+        assumed = (*self.simulator.assumptions_for(last), *unverified)
+        return Remedy(steps, result, tuple(self._effects(first)), assumed)
 
     def _started_resources(self, outcome: TransitionOutcome) -> list[Resource]:
         """Returns up to two other resources of the reasons that now start, followed by the resource of the

@@ -62,7 +62,7 @@ def test_no_command_promotes_a_stale_replica(tmp_path, agent, score, asked, name
         for command in (command for step in remedy.steps for command in step.commands):
             typed(path, command, HOST)
         assert not places(path)["db"]["bob"], remedy
-    assert found or name == "vip"
+    assert not any(step.commands for remedy in found for step in remedy.steps)
 
 
 def test_a_current_replica_can_be_promoted(tmp_path):
@@ -80,9 +80,9 @@ def test_the_only_current_copy_is_kept(tmp_path):
     assert places(path)["db"] == {"bob": False}
     out = hadoctor("diagnose", str(path)).stdout
     assert "on alice: rm -f /srv/tmp/PGSQL.lock && crm_resource --cleanup" in " ".join(out.split())
-    assert (
-        "start 'db' on alice, which has the newest data" in hadoctor("why", "db", str(path)).stdout
-    )
+    why = hadoctor("why", "db", str(path)).stdout
+    assert "the newest data is on alice" in why
+    assert "is promoted on bob" not in why
 
 
 def test_a_pasted_line_names_the_node_that_failed(tmp_path):

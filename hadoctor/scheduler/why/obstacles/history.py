@@ -343,6 +343,11 @@ class LowPromotionScore(Obstacle):
         details = [f"its agent sets the node attribute master-{id_}", *higher * self.wanted]
         if state := self._replica_state():
             details.insert(0, f"{state}, so promoting it may lose data")
+            replication = self.cluster.replications.by_id[id_]
+            if replication.current and not replication.primaries:
+                details.insert(
+                    1, f"the newest data is on {listed(replication.current)}: do not overwrite it"
+                )
         return self._factor(
             f"'{id_}' has {score_text} on {self.node}", id_=f"master-{id_}", details=details
         )
@@ -356,13 +361,11 @@ class LowPromotionScore(Obstacle):
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         replication = self.cluster.replications.by_id.get(self.resource.id)
         if replication and replication.current and self._replica_state():
-            newest = listed(replication.primaries or replication.current)
-            yield self._lifting_option(
-                f"repair the replication from {newest} to {self.node}; do not force the promotion"
-                if replication.primaries
-                else f"start '{self.resource.id}' on {newest}, which has the newest data; do not"
-                f" overwrite that copy, and do not force the promotion on {self.node}"
-            )
+            # Without a primary, the only remedy is to start the current copy.
+            if primaries := listed(replication.primaries):
+                yield self._lifting_option(
+                    f"repair the replication from {primaries} to {self.node}; do not force the promotion"
+                )
             return
         yield self._lifting_option(
             f"find out why the agent of '{self.resource.id}' does not offer {self.node} for promotion;"
