@@ -133,5 +133,5 @@ def test_fencing_that_cannot_work_is_why_resources_wait(lab: Lab) -> None:
         )
         report = diagnosed(one, lambda report: not_holding(report).get("fencing") == "broken")
         by_code = {finding["code"]: finding for finding in report["findings"]}
-        assert by_code[causes(report)[0]]["layer"] == "fencing"
+        assert causes(report)[0] == "FEN009"
         assert by_code["RUN077"]["follows_from"] == causes(report)[0]

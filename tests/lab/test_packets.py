@@ -75,7 +75,7 @@ FAULTS = (
     Fault(
         "down",
         lambda c: c["n2"].stop("corosync"),
-        "^error RUN029 .*ruled out: power or cable.*the evidence suggests that corosync is not running on n2",
+        "^error RUN029 n2 left the cluster in an orderly way.* run there: systemctl start",
     ),
     Fault("never-leave", lambda c: tc(c["n1"], "egress"), "^error NET351 .*to n2 never leave"),
     Fault(
