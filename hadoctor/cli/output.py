@@ -72,10 +72,15 @@ def ignore_broken_pipes() -> None:
 
 
 def write_report(
-    result: Report | Diagnosis, options: Options, stream: TextIO, plan: Plan | None = None
+    result: Report | Diagnosis,
+    options: Options,
+    stream: TextIO,
+    plan: Plan | None = None,
+    *,
+    repairing: bool = False,
 ) -> None:
     """Writes a report or a diagnosis in the chosen format. `plan` has the repairs that a diagnosis in the
-    human format can offer."""
+    human format can offer. With `repairing`, it does not suggest looking for repairs."""
     from hadoctor.report import renderer
 
     report, diagnosis = _report_and_diagnosis(result)
@@ -88,7 +93,13 @@ def write_report(
 
         selected, color = bool(options.select), use_color(options.color)
         render_diagnosis(
-            diagnosis, stream, color=color, verbose=options.verbose, selected=selected, plan=plan
+            diagnosis,
+            stream,
+            color=color,
+            verbose=options.verbose,
+            selected=selected,
+            plan=plan,
+            repairing=repairing,
         )
         if report.comparisons:
             from hadoctor.report.diagnosis import render_comparison

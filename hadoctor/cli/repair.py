@@ -284,7 +284,8 @@ class RepairLoop(Dialogue):
 
     def _show_diagnosis(self, offer: Plan | None = None) -> None:
         if self.human:
-            write_report(self.planner.diagnosis, self.planner.collector.options, sys.stdout, offer)
+            options = self.planner.collector.options
+            write_report(self.planner.diagnosis, options, sys.stdout, offer, repairing=True)
             if self.scope is not Scope.NODE:
                 self.say("")
 

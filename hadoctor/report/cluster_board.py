@@ -66,9 +66,15 @@ LEGEND = {
 
 
 def document(
-    diagnosis: Diagnosis, columns: int, *, verbose: bool = False, selected: bool = False
+    diagnosis: Diagnosis,
+    columns: int,
+    *,
+    verbose: bool = False,
+    selected: bool = False,
+    repairing: bool = False,
 ) -> Lines:
-    """Yields the lines of the whole report. `selected` says whether only some rules were run."""
+    """Yields the lines of the whole report. `selected` says whether only some rules were run, and
+    `repairing` whether the user has asked for repairs already."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
@@ -93,7 +99,7 @@ def document(
         f"{count}: {describe_targets(report)} ({when})",
         describe_state(diagnosis.facts),
         selected=selected,
-        next_step=_repair_command(diagnosis),
+        next_step="" if repairing else _repair_command(diagnosis),
         incomplete=bool(gaps),
     )
 

@@ -44,9 +44,10 @@ def render_diagnosis(
     verbose: bool = False,
     selected: bool = False,
     plan: Plan | None = None,
+    repairing: bool = False,
 ) -> None:
-    """Writes the diagnosis. `selected` says whether only some rules were run, and `plan` is what --fix
-    could do."""
+    """Writes the diagnosis. `selected` says whether only some rules were run, `plan` is what --fix could
+    do, and `repairing` whether the diagnosis is shown as part of a repair."""
     report, snapshots, columns = (
         diagnosis.report,
         diagnosis.snapshots,
@@ -71,7 +72,9 @@ def render_diagnosis(
     else:
         from hadoctor.report.cluster_board import document
 
-        lines = document(diagnosis, columns, verbose=verbose, selected=selected)
+        lines = document(
+            diagnosis, columns, verbose=verbose, selected=selected, repairing=repairing
+        )
     write_terminal(lines, stream, color=color, piped=page_width())
 
 
