@@ -36,11 +36,10 @@ TITLE = "(?:probable cause|found|in the configuration|in the logs)"
 class Said:
     """The output of diagnose on a node."""
 
-    def __init__(self, node: Node, *options: str) -> None:
-        done = node.hadoctor(
-            "diagnose", *options, "--color", "never", "--output", "json=/tmp/report"
-        )
-        self.text = done.out
+    def __init__(self, node: Node) -> None:
+        done = node.hadoctor("diagnose", "-v", "--color", "never", "--output", "json=/tmp/report")
+        self.text = re.sub(r"(?m)^not checked:\n(?:.+\n)+", "", done.out)
+        """The whole report, except for the skipped checks, whose codes would look like findings."""
         report = json.loads(node.read("/tmp/report"))
         self.broken = report["broken"]
         real = [f for f in report["findings"] if f["severity"] != "info"]

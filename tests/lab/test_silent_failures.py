@@ -28,7 +28,7 @@ def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
     with lab.cluster(**fault.plan) as cluster:
         cluster.switch.run("sh", "-c", fault.switch, check=True)
         cluster["n1"].sh(fault.script, timeout=30)
-        said = until(lambda: Said(cluster["n1"], "-v"), is_named)
+        said = until(lambda: Said(cluster["n1"]), is_named)
         pasting.current.check(cluster["n1"], said.codes)
     assert is_named(said), said.text
     assert re.search(fault.further, said.text, re.DOTALL), said.text
