@@ -64,8 +64,8 @@ SIGN_LABELS = {
     BOARD_SIGNS[Severity.ERROR]: "",
     BOARD_SIGNS[Severity.WARNING]: "",
     AFFECTED: "affected: ",
-    BOARD_SIGNS[None]: "",
     UNKNOWN_SIGN: "not checked: ",
+    BOARD_SIGNS[None]: "",
 }
 """The order of the signs in a status line, and the words for those that need some."""
 RUNTIME_PREFIX = "RUN"
@@ -234,6 +234,9 @@ def status_line(signs: Mapping[str, Piece]) -> list[Piece]:
     pieces: list[Piece] = []
     for sign, label in SIGN_LABELS.items():
         if names := " ".join(name for name in signs if signs[name] == sign):
+            if sign == BOARD_SIGNS[None] and pieces and len(signs) == len(LAYERS):
+                # The names of all layers would fill the line by themselves.
+                names = "all other layers"
             style = "dim" if sign == UNKNOWN_SIGN else "plain"
             pieces += [("plain", "  "), sign, (style, f" {label}{names}")]
     return [*pieces[:1], HANG, *pieces[1:]]
@@ -382,19 +385,23 @@ def why_unverified(report: Report, name: str) -> str:
         )
     if unseen:
         return f"configuration checked, live state unavailable: {unseen}"
-    runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
-    if runtime_skip and not any(
-        code.startswith(RUNTIME_PREFIX) and layer_of_code(code) == name for code in report.checked
-    ):
-        return f"configuration checked, live state unavailable: {runtime_skip.why}"
     for skip in skips:
-        rule = rule_of(skip.code)
         # `Skipped.gap` is None if a check was skipped, which only matters for a decisive rule. It is set if
         # the rule ran on an incomplete fact, which only matters if something did not answer.
-        decisive = rule is not None and rule.within(DECISIVE_RULES) and skip.gap is None
-        if decisive or skip.gap is Missing.NO_ANSWER:
+        if (_is_decisive(skip.code) and skip.gap is None) or skip.gap is Missing.NO_ANSWER:
             return f"not certain: {skip.why}"
+    runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
+    if runtime_skip and not any(
+        layer_of_code(code) == name and (code.startswith(RUNTIME_PREFIX) or _is_decisive(code))
+        for code in report.checked
+    ):
+        return f"configuration checked, live state unavailable: {runtime_skip.why}"
     return ""
+
+
+def _is_decisive(code: str) -> bool:
+    rule = rule_of(code)
+    return rule is not None and rule.within(DECISIVE_RULES)
 
 
 def _sign(sign: tuple[str, str]) -> Piece:

@@ -35,7 +35,7 @@ def test_only_causes_get_a_cross():
 
 def test_a_healthy_board_is_one_line():
     _, *layers = board("healthy").partition("\n\n")[0].splitlines()
-    assert layers == ["  ✓ host names network firewall corosync quorum  – not checked: time"]
+    assert layers == ["  – not checked: time  ✓ host names network firewall corosync quorum"]
 
 
 def test_a_finding_is_shown_once_for_all_peers_and_directions():

@@ -147,5 +147,5 @@ def test_a_live_cib_is_quoted_only_with_verbose():
 def test_a_broken_invariant_has_no_tick_even_if_its_rule_is_ignored():
     node = load(json.dumps(recorded("cut-off")["n3"]).encode())
     _, layers, *_, verdict = rows(alone(node, select_rules(ignore=("RUN", "NET"))))
-    assert layers.startswith("  ! corosync quorum  ✓ ")
+    assert layers.startswith("  ! corosync quorum  ")
     assert verdict.startswith("no findings, but the cluster is not healthy: ")

@@ -153,7 +153,9 @@ def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
     def line(skipped: tuple[Skipped, ...], checked: frozenset[str], layer: str = "firewall") -> str:
         report = Report("0", DEFAULTS, (), (), skipped, (), 1, 0, (), checked)
         row = next(text for text in lines(report, verbose=True) if layer in text).strip()
-        assert (layer in lines(report)[1].partition("not checked:")[2]) == row.startswith("–")
+        assert (
+            layer in lines(report)[1].partition("not checked:")[2].partition("✓")[0]
+        ) == row.startswith("–")
         return row
 
     late = Skipped("TIM007", "clock-unsynchronised", "chrony was started 5 s ago", "n1")
@@ -161,7 +163,9 @@ def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
     hidden = Skipped("FW001", "cluster-port-blocked", "the rules are shown to root only", "n1")
     managers = frozenset(("FW010", "FW006"))
     assert line((), managers | {"FW001"}) == "✓ firewall"
-    assert line((hidden,), managers).endswith(f"not certain: {hidden.why}")
+    ports = Skipped("RUN432", "service-port-blocked", "crm_mon is not installed", "n1")
+    assert line((ports,), managers | {"FW001"}) == "✓ firewall"
+    assert line((ports, hidden), managers).endswith(f"not certain: {hidden.why}")
 
 
 @pytest.mark.parametrize("name", FOUND)
