@@ -53,6 +53,11 @@ def service_cannot_start(
     here, places = takeovers.node, {one.id: one.nodes for one in by_resource(cluster)}
     for own in by_resource_on(here, takeovers.restarts, pacemaker):
         name = own[0].resource
+        if any(action[:3] == (name, "start", here) for action in cluster.operations):
+            why = "the cluster is starting it now, and waits for the timeout"
+            finding = obstacle_finding(f"'{name}' cannot start on {here}", own, why)
+            yield finding._replace(severity=Severity.ERROR)
+            continue
         if here in places.get(name, ()):
             why = "it keeps running, but its next start fails, as after a crash"
             yield obstacle_finding(f"'{name}' would not start again on {here}", own, why)

@@ -529,7 +529,13 @@ def _unit_needs(resource: Resource, settings: list[ConfigSetting]) -> Iterator[N
             kind = NeedKind.AGENT if is_agent_itself and state in problems else NeedKind.UNIT
             problem = problems.get(state, f"cannot be loaded ({state})")
             # The class `service` may also mean an init script.
-            yield Need(kind, name, unit, problem, certain=bool(problem) and state != "not-found")
+            yield Need(
+                kind,
+                name,
+                unit,
+                problem,
+                certain=bool(problem) and (state != "not-found" or name != unit),
+            )
 
 
 def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
