@@ -3,7 +3,6 @@ chronyd or qnetd. Each fault is made on n1, and its words must be in one finding
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -207,8 +206,8 @@ def test_the_finding_gives_the_reason(cluster: Cluster, fault: Fault) -> None:
     one, two = cluster.nodes
 
     def finding() -> str:
-        report = json.loads(one.hadoctor("diagnose", "--format", "json").out)
-        return json.dumps([found for found in report["findings"] if found["code"] == fault.code])
+        paragraphs = one.hadoctor("diagnose", "-v").out.split("\n\n")
+        return " ".join(" ".join(text.split()) for text in paragraphs if f" {fault.code} " in text)
 
     try:
         two.sh(fault.on_other, timeout=60)
