@@ -75,14 +75,19 @@ def service_down(
             why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
             if is_unwatched
             else "clients get no answer until the next monitor notices it",
-            fix=guided(
-                sh(
-                    "let the cluster check and recover it now: crm_resource --refresh --resource={}",
-                    name,
-                )
-            ),
+            fix=guided(_advice(service)),
             about=resources(name),
         )
+
+
+def _advice(service: RunningService) -> str:
+    if service.frozen:
+        return "find out who suspended it, and continue its processes with the signal CONT"
+    if service.replicates:
+        # A refresh would make the cluster forget which instance was the primary.
+        return "let the next monitor recover it, and do not start it by hand"
+    refresh = sh("crm_resource --refresh --resource={}", service.resource)
+    return f"let the cluster check and recover it now: {refresh}"
 
 
 def _evidence(service: RunningService) -> Span:

@@ -104,7 +104,8 @@ def read_action(
             during[_PERIOD_LINES_MAX:-_PERIOD_LINES_MAX] = []
             fresh = [record for record in during if _shape(record.line) not in usual]
             sources.append(LogRecords(log.origin, fresh))
-    if action.task == "monitor" and not action.timed_out:
+    relayed = [Record(line.time, line.text) for line in by_agent if _SERVICE_MARK.search(line.text)]
+    if action.task == "monitor" and not (action.timed_out or relayed):
         stop = _stop_request(action, sources, runs)
         if stop and ending != CRASHED:
             return ActionLog(action.resource, action.task, ended, (stop,), True, STOPPED, node)
@@ -115,7 +116,6 @@ def read_action(
         for number, log in enumerate(sources)
         for line in _errors(log, severe=severe and not (action.unit and not number))
     ]
-    relayed = [Record(line.time, line.text) for line in by_agent if _SERVICE_MARK.search(line.text)]
     errors = _errors(LogRecords(cluster.origin, relayed)) + errors
     specific = [line for line in errors if not _SUMMARY.search(line.text)]
     others = [
@@ -487,12 +487,12 @@ def _unit_run(
 
 def _last_words(run: Sequence[Record], origin: str, *, crashed: bool) -> list[LoggedLine]:
     """Returns the last two lines of a service that logged no error, or else what systemd said about its
-    end. If a running service was killed, that comes first."""
+    end. If a running service was killed, only that counts."""
     own = [record for record in run if record.program != "systemd"]
     ends = [record for record in run if record.program == "systemd"]
     ends = [record for record in ends if not _UNIT_STARTS.search(record.line)]
     killed = [record for record in ends if crashed and _CRASH.search(record.line)]
-    chosen = [*killed, *own[:-3:-1]] or ends[:MAX_QUOTED_LINES]
+    chosen = killed or own[:-3:-1] or ends[:MAX_QUOTED_LINES]
     lines = (LoggedLine(message_of(_text(record)), origin, record.time) for record in chosen)
     return [line for line in lines if line.text]
 

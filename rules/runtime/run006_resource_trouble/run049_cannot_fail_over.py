@@ -49,7 +49,9 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon of 2.1.5, with a program removed on one node
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.failures import correction_of
 from hadoctor.facts.node.cluster import (
     ClusterState,
     by_resource,
@@ -57,7 +59,7 @@ from hadoctor.facts.node.cluster import (
     without_instance_number,
 )
 from hadoctor.facts.node.log import Log
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, When, rule
@@ -98,4 +100,8 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
                 or "a failover to that node does not work",
                 about=resources(name),
             )
+            if failure.by_service:
+                correction = correction_of(failure.logged[0], failure.ending, failure.node)
+                cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
+                finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
             yield with_agent_error(finding, (failure,), log)
