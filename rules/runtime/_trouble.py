@@ -179,10 +179,11 @@ class ResourceTrouble(NamedTuple):
         """Returns what to do before the cleanup."""
         name = self.instances.first.agent or self.agent
         agent = name.split(":")
-        if explanation := self._explanation:
-            return explanation.do
+        usual = explanation.do if (explanation := self._explanation) else ""
         for failure in (failure for failure in self.failures if failure.by_service):
-            return correction_of(failure.logged[0], failure.ending, failure.node)
+            return correction_of(failure.logged[0], failure.ending, failure.node, usual)
+        if usual:
+            return usual
         if lacking := [failure.node for failure in self.failures if lacks_agent(failure)]:
             noun = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])

@@ -31,8 +31,11 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
+from hadoctor.facts.logs.events import quote_line
+from hadoctor.facts.logs.failures import correction_of
 from hadoctor.facts.node.cluster import ClusterState, FailedOn, without_instance_number
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
@@ -51,8 +54,15 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
             name = without_instance_number(operation.resource)
             step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
+            message, notes = f"{unfinished} after {operation.seconds} s", []
+            if operation.logged:
+                message += f"; it logged {quote_line(operation.logged[0])}"
+                step = correction_of(operation.logged[0], "", operation.node)
+                at = evidence(operation.log, " | ".join(operation.logged))
+                notes.append(Note(at, f"logged on {operation.node} since then"))
             yield Finding(
-                f"{unfinished} after {operation.seconds} s",
+                message,
+                notes=tuple(notes),
                 at=crm_mon_evidence(f'id="{name}" task="{operation.task}" rc="193"'),
                 why="the cluster waits until it ends or times out"
                 + ("; a failed stop can get the node fenced" if operation.task == "stop" else ""),

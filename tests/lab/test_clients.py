@@ -54,6 +54,7 @@ def test_a_drill_measures_the_port_and_says_why_a_start_failed(cluster: Cluster)
         done = standby.hadoctor("drill", active.name, "--yes", "--format", "json", timeout=180)
     finally:
         standby.run("mv", "/root/certificate", HAPROXY.certificate, check=True)
+        standby.run("systemctl", "reset-failed", "haproxy", check=True)
         clean_up(cluster)
     outcome = json.loads(done.out)
     (port,) = outcome["ports"]

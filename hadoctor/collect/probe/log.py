@@ -33,8 +33,10 @@ from hadoctor.facts.node.cluster import (
     DiscardedCib,
     DiscardedCibs,
     Failure,
+    Operation,
     failed_action,
     with_action_log,
+    without_instance_number,
 )
 from hadoctor.facts.node.log import Log, LogStorage
 from hadoctor.facts.node.services import CONF
@@ -186,15 +188,55 @@ def log_storage(world: World) -> LogStorage | Unknown:
 
 # The state of the cluster, with what the logs of this node say about the actions that failed here.
 
+SLOW_SECONDS = 10
+"""The logs about a pending action are read once it has run for this long."""
 ACTIONS_MAX = 8
 """Maximum number of failed actions whose logs are read. Each may need a call of journalctl."""
 
 
 def cluster_state(world: World) -> ClusterState | Unknown:
     state = query_cluster(world)
-    if isinstance(state, Unknown) or not (state.failures or state.unfit):
+    if isinstance(state, Unknown):
         return state
-    return with_failure_logs(world, state, own_name(_without_gaps(world), state))
+    slow = [operation for operation in state.operations if operation.seconds >= SLOW_SECONDS]
+    if not (state.failures or state.unfit or slow):
+        return state
+    node = own_name(_without_gaps(world), state)
+    explained = _with_errors_so_far(
+        world, [operation for operation in slow if operation.node == node]
+    )
+    operations = tuple(explained.get(operation, operation) for operation in state.operations)
+    return with_failure_logs(world, state._replace(operations=operations), node)
+
+
+def _with_errors_so_far(
+    world: World, operations: Sequence[Operation]
+) -> dict[Operation, Operation]:
+    """Returns a copy of each pending action whose service has logged an error, with those lines. Some agents
+    wait for a service that has given up until they time out."""
+    actions = [
+        FailedAction(
+            without_instance_number(operation.resource),
+            operation.task,
+            timed_out=True,
+            noticed=False,
+            seconds=operation.seconds,
+        )
+        for operation in operations
+    ]
+    logs = read_actions(world, [(action, present_stamp(world)) for action in actions])
+    return {
+        operation: operation._replace(
+            logged=tuple(line.text for line in log.lines), log=log.lines[0].origin
+        )
+        for operation, log in zip(operations, logs, strict=False)
+        if log.by_service
+    }
+
+
+def present_stamp(world: World) -> str:
+    """Returns the end of the node's present second, for `read_actions`."""
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ ", time.gmtime(world.now() + 1))
 
 
 def own_name(world: World, state: ClusterState) -> str:

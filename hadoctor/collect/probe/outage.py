@@ -19,7 +19,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.gather import Probe, optional
-from hadoctor.collect.probe.log import own_name, read_actions
+from hadoctor.collect.probe.log import own_name, present_stamp, read_actions
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.packets import SMALL_PING, echo_request, open_icmp_socket, reply_number
 from hadoctor.collect.probe.service_tasks import service_processes
@@ -137,9 +137,8 @@ def _has_usual_program(entry: ServiceEntry) -> bool:
 
 
 def _with_log(world: World, service: RunningService) -> RunningService:
-    now = time.strftime("%Y-%m-%dT%H:%M:%SZ ", time.gmtime(world.now() + 1))
     action = FailedAction(service.resource, "monitor", noticed=False)
-    for log in read_actions(optional(world), [(action, now)]):
+    for log in read_actions(optional(world), [(action, present_stamp(world))]):
         if log.lines:
             lines = tuple(line.text for line in log.lines)
             return service._replace(logged=lines, log=log.lines[0].origin, ending=log.ending)

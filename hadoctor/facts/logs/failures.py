@@ -44,7 +44,10 @@ class FailedAction(NamedTuple):
     processes: tuple[str, ...] = ()
     """The names under which its service logs to the journal."""
     noticed: bool = True
-    """False for a service that is down, although no monitor has failed yet."""
+    """False if Pacemaker has no result yet: for an action that hangs, or a service that is down although no
+    monitor has failed."""
+    seconds: float = 0.0
+    """For how long an action that hangs has been running at `time`."""
 
 
 class LoggedLine(NamedTuple):
@@ -90,7 +93,7 @@ def read_action(
     # The status calls a probe a monitor.
     action = action._replace(task=run.task) if run else action
     ended, node = (run.ended, run.node) if run else (action.time, "")
-    has_agent = action.noticed and not action.unit
+    has_agent = (action.noticed or action.seconds) and not action.unit
     by_agent = _agent_output(action, cluster.records, runs, run) if has_agent else []
     by_unit, ending = _unit_run(action, journal.records, ended) if action.unit else ([], "")
     sources = [LogRecords(journal.origin, by_unit)] if action.unit else []
@@ -238,6 +241,8 @@ def _period(
             and (earlier.position < run.position if run else earlier.ended <= ended)
         ]
         began = max([ended - MAX_FAILURE_DELAY, *starts])
+    elif action.seconds:
+        began = ended - action.seconds - SLACK_SECONDS
     elif run:
         began = run.began or ended - FINAL_SECONDS
     else:
@@ -371,7 +376,10 @@ def _agent_output(
         return [line for line in lines if line.text and line.task in ("", task)]
 
     later = [record for record in records if not 0 < record.time < action.time - 2 * SLACK_SECONDS]
-    if run and not (action.timed_out and not run.began):
+    if action.seconds:
+        began = action.time - action.seconds - SLACK_SECONDS
+        lines = said_in(record for record in records if record.time >= began)
+    elif run and not (action.timed_out and not run.began):
         part = _records_of(run, records, runs)
         # What the agent also prints when it succeeds is not why it failed.
         successes = [other for other in runs if other.task == run.task and not other.failed][-3:]
@@ -631,7 +639,9 @@ def _errors(log: LogRecords, *, severe: bool = False) -> list[LoggedLine]:
         trouble = trouble_in(text)
         counts: object
         if severe:
-            counts = trouble is Trouble.CRITICAL or _CRASH.search(text) or _FULL.search(text)
+            # In PostgreSQL, FATAL ends only one session.
+            is_critical = trouble is Trouble.CRITICAL and "FATAL:  " not in text
+            counts = is_critical or _CRASH.search(text) or _FULL.search(text)
         elif states_level(text):
             counts = trouble >= Trouble.ERROR or (
                 trouble is Trouble.WARNING and SYSTEM_ERROR.search(text)
@@ -649,8 +659,9 @@ _FULL = re.compile(
 )
 
 
-def correction_of(line: str, ending: str, node: str) -> str:
-    """Returns what to do about a line that a service has logged on a node."""
+def correction_of(line: str, ending: str, node: str, usual: str = "") -> str:
+    """Returns what to do about a line that a service has logged on a node. `usual` is the advice of the
+    catalogue, which counts unless the line names the place of the error."""
     if ending == STOPPED:
         return "put a resource into maintenance before you stop or restart its service by hand"
     path = r"(?P<path>/[\w./+-]{1,200})"
@@ -658,6 +669,8 @@ def correction_of(line: str, ending: str, node: str) -> str:
     for place in filter(None, (re.search(form, line) for form in forms)):
         if not place["path"].endswith((".c", ".cc", ".py")):
             return f"on {node}, correct line {place['line']} of {place['path']}"
+    if usual:
+        return usual
     if ending == CRASHED:
         return f"find out why the service died on {node}"
     return f"on {node}, correct the error that the service has logged"

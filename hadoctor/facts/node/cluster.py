@@ -134,6 +134,9 @@ class Operation(NamedTuple):
     node: str
     seconds: int
     """The seconds since the action began; 0 if that is unknown."""
+    logged: tuple[str, ...] = ()
+    """The errors that its service has logged so far. Only the node where it runs has them."""
+    log: str = ""
 
 
 class FailCount(NamedTuple):

@@ -56,6 +56,8 @@ from .._trouble import (
     with_agent_error,
 )
 
+NOT_CONFIGURED = 6
+"""The exit code that keeps a resource off all nodes."""
 STORAGE_AGENTS = ("iscsi", "drbd", "Raid1", "LVM", "LVM-activate", "Filesystem")
 """The agents that provide storage, each before those that may need it."""
 
@@ -98,7 +100,9 @@ def resource_failed(
             message += f": it has failed too often on {banned}"
         finding = trouble.finding(message, severity=severity, describe=describe_failure)
         if banned and trouble.state is not TroubleKind.FAILED:
-            retry = f"the cluster does not try it on {banned} again until you clean up the failure"
+            is_fatal = any(failure.code == NOT_CONFIGURED for failure in trouble.failures)
+            where = "any node" if is_fatal else banned
+            retry = f"the cluster does not try it on {where} again until you clean up the failure"
             finding = finding._replace(why="; ".join(filter(None, (finding.why, retry))))
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
         yield with_agent_error(finding, trouble.failures, log)

@@ -158,8 +158,23 @@ def test_the_log_of_a_service_counts_for_the_time_of_the_action():
     assert (log.by_service, log.lines[0].origin) == (True, "its.log")
 
 
+def test_a_start_that_hangs_has_logged_why():
+    text = (
+        "2026-12-27 11:50:00.1 UTC [7] FATAL:  an old error\n"
+        '2026-12-27 11:59:31.1 UTC [7] LOG:  invalid authentication method "md55"\n'
+        "2026-12-27 11:59:31.1 UTC [7] FATAL:  could not load pg_hba.conf\n"
+    )
+    action = FailedAction("a", "start", NOON, timed_out=True, noticed=False, seconds=30)
+    file = LogRecords("its.log", service_records(text, NOON, 0))
+    assert (
+        texts(read_action(action, NO_LOG, NO_LOG, [file]))[0]
+        == 'invalid authentication method "md55"'
+    )
+
+
 def test_errors_of_clients_do_not_explain_a_failed_monitor():
     client = '2026-12-27 11:59:40.1 UTC [9] u@db ERROR:  syntax error at or near "x"\n'
+    client += "2026-12-27 11:59:41.1 UTC [9] FATAL:  pg_hba.conf rejects replication connection\n"
     assert texts(service(client, "monitor")) == ()
     stop = "2026-12-27 11:59:50.1 UTC [7] LOG:  received fast shutdown request\n"
     assert service(client + stop, "monitor").ending == STOPPED

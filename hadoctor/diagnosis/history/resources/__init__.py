@@ -382,7 +382,7 @@ class Adviser:
         )
         # `do` is the advice that comes with a known message of an agent.
         if explanation and explanation.do:
-            yield explanation.do
+            yield correction_of(own_error, "", failure.node, explanation.do)
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.host_clues(failure)
         ):
