@@ -15,7 +15,14 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.snapshots import Member, Roster, Snapshots
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import causal_role, is_current_problem, is_measured, layer_of, when_of
+from hadoctor.diagnosis.graph import (
+    OBSERVED,
+    causal_role,
+    is_current_problem,
+    is_measured,
+    layer_of,
+    when_of,
+)
 from hadoctor.engine import Account, Cause
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
@@ -160,6 +167,7 @@ def with_incidents(
     causes: Sequence[Cause], history: History | None, snapshots: Snapshots, roster: Roster
 ) -> tuple[list[Cause], Account]:
     """Returns the causes with the incidents behind them, and the account without its transition."""
+    causes = [_with_silent_nodes(cause, snapshots, roster) for cause in causes]
     if history is None:
         logs = (member.facts.get(RecentLog) for member in snapshots.members)
         unread = (
@@ -174,6 +182,21 @@ def with_incidents(
         linker.link(incident)
     behind = next((cause.incident for cause in linker.causes if cause.incident), None)
     return linker.causes, Account(behind or main_incident(history), history, linker.recent())
+
+
+def _with_silent_nodes(cause: Cause, snapshots: Snapshots, roster: Roster) -> Cause:
+    """Returns a cause about links with other advice if the node at their end has stopped answering
+    altogether. That node is then about to be lost, and may just as well be down."""
+    root, role = cause.finding, causal_role(cause.finding)
+    if role.shows != Condition.LINK_DOWN or role.causes or role.evidence != OBSERVED:
+        return cause
+    names = roster.nodes_about(root)
+    if not names or names - {
+        name for member in snapshots.members for name in _silent_members(member)
+    }:
+        return cause
+    step = f"check whether {listed(sorted(names))} is still running, and diagnose again in a few seconds"
+    return cause._replace(finding=root._replace(finding=root.finding._replace(fix=guided(step))))
 
 
 class _IncidentLinker:
@@ -545,7 +568,11 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     if not (busy or nodes):
         return account
     moves = tuple(_running_actions(member, state, snapshots)) if state.dc else ()
-    waiting = any(node.unclean for node in state.nodes) and state.fencing
+    # The logs are read after the state, and may already show the fencing.
+    fenced = {*incident.fenced} & {*incident.absent} if incident else set()
+    waiting = state.fencing and any(
+        node.unclean and node.name not in fenced for node in state.nodes
+    )
     clauses = [
         " ".join(
             [
@@ -560,6 +587,9 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
         resources = list(_moved_clauses(incident, state))
     lost = tuple(name for names in nodes.values() for name in names)
     headline = "; ".join((*clauses, *resources[:MAX_CLAUSES]))
+    # Until corosync has dropped a silent node, its logs look like trouble that cost no node.
+    if nodes and incident and not incident.lost and incident.trigger is not Trigger.FAILURE:
+        account = account._replace(recent="")
     return account._replace(headline=headline, lost=lost, moves=moves)
 
 

@@ -376,6 +376,10 @@ def _continues_absence(
             same_daemon = mark.event.get("daemon") == last.event.get("daemon")
             return gap < (FLAPPING_WINDOW / 2 if same_daemon else RESPAWN_WINDOW)
         return gap < (FENCING_WINDOW if mark.kind in START_KINDS else FLAPPING_WINDOW) / 2
+    # Pacemaker alone was stopped. Its peers may not log its return, so a later failure is a new absence.
+    is_failure = mark.split and not mark.split.orderly
+    if is_failure and kinds <= {"peer-stopping", "pacemaker-stopping"} and gap > 2 * RESTART_GRACE:
+        return False
     # A node may hear of its own fencing only after it has rejoined.
     if mark.kind == "fenced-alive":
         return gap < FENCING_WINDOW

@@ -17,6 +17,7 @@ from hadoctor.diagnosis.history.nodes.absences import (
     FENCE_DECISIONS,
     FENCE_SUCCESSES,
     START_KINDS,
+    STOP_KINDS,
     Absence,
 )
 from hadoctor.diagnosis.history.nodes.splits import (
@@ -298,7 +299,9 @@ class AbsenceCase(NamedTuple):
             self.absence.next_absence_at,
             self.absence.end + SAME_CHANGE_WINDOW if self.absence.rejoin else INF,
         )
-        since = min(self.onset, self.absence.marks[0].time)
+        # The onset is only an estimate, and may precede a start that came before an orderly stop.
+        first = self.absence.marks[0]
+        since = first.time if first.kind in STOP_KINDS else min(self.onset, first.time)
         return self.events.first(*START_KINDS, on=self.node, since=since, until=until)
 
     @property
