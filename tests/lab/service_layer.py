@@ -49,7 +49,7 @@ def mount(work: Path) -> Path:
 
 
 def shared_disk(work: Path) -> str:
-    """A block device with MariaDB's data, which exists until this process ends. Call `mount` first."""
+    """A folder with the device that holds MariaDB's data until this process ends. Call `mount` first."""
     (folder := work / "shared").mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", folder], check=True)
     file = shutil.copy(work / "services/shared.img", folder)
@@ -57,7 +57,7 @@ def shared_disk(work: Path) -> str:
     # The kernel postpones the detaching of an open device, so it also goes if we are killed.
     os.open(device, os.O_RDONLY)
     subprocess.run(["losetup", "--detach", device], check=True)
-    return device
+    return f"{work}/services/devices/{os.minor(os.stat(device).st_rdev)}"
 
 
 def create() -> None:

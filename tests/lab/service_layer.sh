@@ -96,4 +96,11 @@ echo "$release" > /run/release
 END
 unshare --net --uts --ipc --pid --fork --mount-proc="$top/merged/proc" chroot merged sh -eu /run/install >&2
 cp --sparse=always merged/run/shared.img .
+# A folder for each loop device that the shared disk may get: the lab cannot create device files, and the
+# agent Filesystem would unmount a single one that is bound into the node.
+python3 -c '
+import os, stat
+for minor in range(256):
+    os.makedirs(f"devices/{minor}")
+    os.mknod(f"devices/{minor}/scsi-shared", stat.S_IFBLK | 0o660, os.makedev(7, minor))'
 cat merged/run/release

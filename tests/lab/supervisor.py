@@ -78,10 +78,10 @@ class Supervisor:
         plan, work = self._plan, self._work
         layers = [service_layer.mount(work)] if plan.services else []
         shared = MARIADB.name in plan.services
-        devices = {MARIADB.device: service_layer.shared_disk(work)} if shared else {}
+        disks = {os.path.dirname(MARIADB.device): service_layer.shared_disk(work)} if shared else {}
         for name in plan.names:
             group = None if self._group is None else self._group / name
-            self._machines[name] = Machine(plan, name, work, control, group, layers, devices)
+            self._machines[name] = Machine(plan, name, work, control, group, layers, disks)
         if plan.desk:
             self._machines[DESK] = Machine(plan.at_desk, DESK, work, control, None, layers, {})
         for machine in self._machines.values():
