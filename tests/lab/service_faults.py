@@ -101,6 +101,8 @@ def fails_to_take_over(cluster: Cluster, service: Service) -> bool:
 
 
 def clean_up(cluster: Cluster) -> None:
+    for node in cluster.nodes:
+        node.run("systemctl", "reset-failed", check=True)
     if any(failed(cluster, node) for node in cluster.nodes):
         cluster.nodes[0].run("crm_resource", "--cleanup", timeout=LIMIT, check=True)
     settle(cluster)
@@ -138,6 +140,8 @@ _REDIS = (
     f"export REDISCLI_AUTH=$(sed -n 's/^requirepass //p' {REDIS.config});"
     " redis() { redis-cli -e -s /run/redis/redis.sock $@; }"
 )
+_BY_HAND = "outside the cluster"
+_BLOCKED = r"does not follow the primary|\b{}\b"
 _DISCONNECT = "SELECT pg_terminate_backend(pid) FROM pg_stat_replication"
 
 
@@ -169,34 +173,32 @@ def _postgresql_replication(service: Postgresql) -> Iterator[Fault]:
         service.rebuild(replica)
         replica.run("crm_resource", "--clear", *where, check=True)
 
-    for name, step, undo in (
-        ("replica-rejected", then_disconnect(reject), then_disconnect(accept)),
-        ("wal-removed", remove_wal, rebuild),
-        ("replica-blocked", then_disconnect(close), reopen),
+    for name, cause, *steps in (
+        (
+            "replica-rejected",
+            "pg_hba.conf rejects",
+            then_disconnect(reject),
+            then_disconnect(accept),
+        ),
+        ("wal-removed", "has already been removed", remove_wal, rebuild),
+        ("replica-blocked", _BLOCKED.format(service.port), then_disconnect(close), reopen),
     ):
-        yield Fault(f"{service.name}-{name}", Kind.REPLICATION, service, "replica", step, undo)
+        yield Fault(f"{service.name}-{name}", Kind.REPLICATION, service, cause, *steps)
 
 
 def _redis_replication() -> Iterator[Fault]:
+    def fault(name: str, cause: str, *steps: str, on_standby: bool = True) -> Fault:
+        scripts = (f"{_REDIS}; {step}" for step in steps)
+        return Fault(f"redis-{name}", Kind.REPLICATION, REDIS, cause, *scripts, on_standby)
+
+    password = "redis config set masterauth"
+    old = f"{password} old-password; redis client kill type master"
+    yield fault("old-masterauth", "WRONGPASS", old, f"{password} $REDISCLI_AUTH")
+    follow = "redis replicaof $(crm_attribute --name redis_REPL_INFO --query --quiet)"
+    yield fault("wrong-port", "6380|Connection refused", f"{follow} 6380", f"{follow} {REDIS.port}")
     close, reopen = _close(REDIS.port, _REPLICAS)
-    primary = "$(crm_attribute --type crm_config --name redis_REPL_INFO --query --quiet)"
-    for name, step, undo, on_standby in (
-        (
-            "old-masterauth",
-            "redis config set masterauth old-password; redis client kill type master",
-            "redis config set masterauth $REDISCLI_AUTH",
-            True,
-        ),
-        (
-            "wrong-primary",
-            f"redis replicaof {primary} 6380",
-            f"redis replicaof {primary} 6379",
-            True,
-        ),
-        ("replica-blocked", f"{close}; redis client kill type replica", reopen, False),
-    ):
-        steps = (f"{_REDIS}; {step}", f"{_REDIS}; {undo}")
-        yield Fault(f"redis-{name}", Kind.REPLICATION, REDIS, "replica", *steps, on_standby)
+    block = f"{close}; redis client kill type replica"
+    yield fault("replica-blocked", _BLOCKED.format(REDIS.port), block, reopen, on_standby=False)
 
 
 _NGINX_TYPO = _edit(NGINX.config, "s/sendfile on/sendfiles on/")
@@ -218,13 +220,13 @@ FAULTS = (
     Fault("haproxy-typo", Kind.TYPO, HAPROXY, "unknown keyword 'balanse'", *_HAPROXY_TYPO),
     Fault("apache-typo", Kind.TYPO, APACHE, "Invalid command 'KeepAlife'", *_APACHE_TYPO),
     Fault("mariadb-typo", Kind.TYPO, MARIADB, "unknown variable 'max_conections", *_MARIADB_TYPO),
-    Fault("haproxy-stopped", Kind.STOPPED, HAPROXY, "by hand", "systemctl stop haproxy", ":"),
-    Fault("nginx-stopped", Kind.STOPPED, NGINX, "nginx", "nginx -s stop", ":"),
+    Fault("haproxy-stopped", Kind.STOPPED, HAPROXY, _BY_HAND, "systemctl stop haproxy", ":"),
+    Fault("nginx-stopped", Kind.STOPPED, NGINX, "not running", "nginx -s stop", ":"),
     Fault(
         "mariadb-stopped",
         Kind.STOPPED,
         MARIADB,
-        "by hand|Normal shutdown",
+        _BY_HAND,
         "mariadb-admin shutdown",
         ":",
     ),
