@@ -41,7 +41,7 @@ class ClusterInput(NamedTuple):
     configurations, `Identity`, `ReplicaReports` and `RunningServices`."""
     live: bool = False
     """Whether it was read from a running node just now, and not from a file."""
-    taken: float = 0.0
+    collected_at: float = 0.0
     """The time at which the bundle or the saved facts were collected, in seconds since the epoch; otherwise
     0."""
     route: SshRoute | None = None
@@ -77,11 +77,11 @@ class ClusterInput(NamedTuple):
         from hadoctor.collect.probe.query import parse_xml_output
 
         cib = parse_xml_output("", self.file.source.data.decode("utf-8", "replace"))
-        return CibStatus(cib, self.pacemaker).cluster(self.taken) if cib else None
+        return CibStatus(cib, self.pacemaker).cluster(self.collected_at) if cib else None
 
     def situation(self, scheduler: Scheduler) -> Situation:
         return build_situation(
-            scheduler, self.pacemaker, self.file, self.facts, self.taken, quick=True
+            scheduler, self.pacemaker, self.file, self.facts, self.collected_at, quick=True
         )
 
 
@@ -105,7 +105,7 @@ def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
     section comes first. Then comes one from a node with quorum, as a node without it does not know what the
     others do, and then a whole configuration before a part of one."""
     quorate = cluster.file.cib is not None and cluster.file.cib.get("have-quorum") in ("1", "true")
-    return has_status(cluster.file), quorate, cluster.pacemaker.whole
+    return has_status(cluster.file), quorate, cluster.pacemaker.is_complete
 
 
 def _from_facts(facts: Facts, taken: float = 0.0) -> ClusterInput | Unknown:
@@ -176,7 +176,7 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
                 bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
             except UnrelatedError as error:
                 fail(str(error), Exit.USAGE)
-            taken = {origin.node: origin.taken for origin in bundled.origins if origin.used}
+            taken = {origin.node: origin.collected_at for origin in bundled.origins if origin.used}
             yield from (
                 _from_facts(member.facts, taken.get(member.name, 0)) for member in bundled.members
             )

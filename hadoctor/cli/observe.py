@@ -209,7 +209,7 @@ def run_diagnose(
     for_people = "human" in (options.format, *(destination[0] for destination in destinations))
     plan = (
         possible_repairs(diagnosis)
-        if for_people and not bundles and diagnosis.snapshots.alone
+        if for_people and not bundles and diagnosis.snapshots.is_local_only
         else None
     )
     write_report(diagnosis, options, sys.stdout, plan)

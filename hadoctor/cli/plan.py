@@ -392,7 +392,7 @@ class _Predictor:
         old = OldCluster(
             ConfigurationText(cluster.pacemaker, cluster.file, template),
             old_corosync if isinstance(old_corosync, Corosync) else None,
-            cluster.taken,
+            cluster.collected_at,
             cluster.live,
             cluster.route,
             replications.objections() if isinstance(replications, Replications) else {},

@@ -168,8 +168,9 @@ def _with_dead_services(answer: WhyAnswer, cluster: ClusterInput) -> WhyAnswer:
 def _origin_note(cluster: ClusterInput) -> str:
     """Returns a note that says which time or file the state is from. The user needs it because the input
     may have several CIBs, none of them current."""
-    if cluster.taken:
-        return f"this was the state at {time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime(cluster.taken))}"
+    if cluster.collected_at:
+        moment = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(cluster.collected_at))
+        return f"this was the state at {moment}"
     return f"this is the state in {cluster.file.source.name}"
 
 

@@ -57,11 +57,11 @@ class BundleOrigin(NamedTuple):
     tool: str
     """The program that made the bundle."""
     node: str
-    taken: float
+    collected_at: float
     """When the node's data was collected, in seconds since the epoch."""
     zone: int
     """The node's time zone, in seconds east of UTC."""
-    cleaned: bool
+    is_obfuscated: bool
     """Whether `sos clean` has replaced the names and addresses."""
     used: bool
     """Whether the diagnosis uses this data. The report lists the rest as not used."""
@@ -88,7 +88,7 @@ class Pasted(NamedTuple):
     """What a pasted text contains, and which further output would help."""
 
     recognised: tuple[RecognisedOutput, ...]
-    wanted: tuple[WantedOutput, ...] = ()
+    wanted_outputs: tuple[WantedOutput, ...] = ()
 
 
 class Snapshots(NamedTuple):
@@ -118,7 +118,7 @@ class Snapshots(NamedTuple):
         return not self.origins and not self.pasted
 
     @property
-    def alone(self) -> bool:
+    def is_local_only(self) -> bool:
         """Returns whether a node was asked only about itself, as in `local_snapshots`. Its `Subject.saved`
         is then empty."""
         return not self.members[0].subject.saved
@@ -145,7 +145,7 @@ def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
     if not isinstance(log, Log):
         return node
     is_down = (
-        is_ring_troubled(node.facts) or not all(member.steady for member in cluster.nodes)
+        is_ring_troubled(node.facts) or not all(member.is_steady_member for member in cluster.nodes)
         if isinstance(cluster, ClusterState)
         else troubled(node.facts)
     )

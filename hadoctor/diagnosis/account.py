@@ -377,7 +377,7 @@ class _IncidentLinker:
         decisive = [step for step in incident.steps if step.decisive and step.lines]
         for step in decisive[:MAX_QUOTED_STEPS]:
             line = step.lines[0]
-            plain = self.snapshots.alone or line.node in line.origin
+            plain = self.snapshots.is_local_only or line.node in line.origin
             origin = line.origin if plain else f"{line.node}:{line.origin}"
             # pacemaker.log has details for developers after a bar.
             text = strip_log_prefix(after_level(line.text.replace("\t", " "))).partition(" | ")[0]
@@ -631,7 +631,7 @@ def _silent_members(member: Member) -> list[str]:
     if not (isinstance(running, RunningMap) and isinstance(knet, KnetLinks)):
         return []
     silent = {link.nodeid for link in knet.links} - knet.connected_nodeids
-    return [node.name for node in running.nodes if node.nodeid in silent & running.joined]
+    return [node.name for node in running.nodes if node.nodeid in silent & running.member_ids]
 
 
 def _running_actions(
@@ -694,8 +694,8 @@ def _moved_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
     """Yields a clause for the resources of an incident that now run on each other node."""
     by_node: dict[str, list[str]] = {}
     for resource in by_resource(state):
-        if resource.id in incident.resources and not resource.first.copied:
-            for node in set(resource.nodes) & state.sure - set(incident.absent):
+        if resource.id in incident.resources and not resource.first.is_clone_instance:
+            for node in set(resource.nodes) & state.online_names - set(incident.absent):
                 by_node.setdefault(node, []).append(resource.id)
     for node, names in by_node.items():
         yield f"{quoted(names)} now {'run' if names[1:] else 'runs'} on {node}"

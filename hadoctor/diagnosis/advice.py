@@ -40,7 +40,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with a next step that suits the nodes that were, or could not be, examined."""
     cause = _without_packet_paths(cause)
     cause = cause._replace(follows=tuple(map(_without_guess, cause.follows)))
-    if snapshots.alone:
+    if snapshots.is_local_only:
         return _with_probe_advice(cause, snapshots)
     root, condition = cause.finding, _observed_conditions(cause.finding)
     examined = {member.name for member in snapshots.members}

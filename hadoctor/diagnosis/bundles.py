@@ -113,9 +113,9 @@ def _origin_of(capture: NodeCapture, *, used: bool = False) -> BundleOrigin:
         capture.path,
         capture.tool,
         capture.name,
-        capture.node.taken,
+        capture.node.collected_at,
         capture.zone,
-        capture.cleaned,
+        capture.is_obfuscated,
         used,
     )
 
@@ -140,7 +140,7 @@ class NodeCapture(NamedTuple):
     """The node's time zone, in seconds east of UTC."""
     undecided_rules: Mapping[str, str] = {}
     """The rules that may miss defects with this data, each with the reason."""
-    cleaned: bool = False
+    is_obfuscated: bool = False
     """Whether host names and addresses were obfuscated, as by `sos clean`."""
 
     @property
@@ -168,7 +168,9 @@ def read_bundle(path: str) -> Iterator[NodeCapture | Input]:
 def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
     for node in find_nodes(tree, path):
         facts = snapshot_of_bundle(node, logged_events(node))
-        yield NodeCapture(path, node.tool, facts, node.zone, undecided_rules(node), node.cleaned)
+        yield NodeCapture(
+            path, node.tool, facts, node.zone, undecided_rules(node), node.is_obfuscated
+        )
     for name, file in tree.files.items():
         if name.endswith(".json") and (saved := saved_facts_in(file.data)):
             yield NodeCapture(path, "saved facts", snapshot.load(saved))
@@ -179,9 +181,11 @@ def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCaptu
 
     Captures with obfuscated names are only used if there are no others, as they cannot be compared with
     those."""
-    comparable = [capture for capture in captures if not capture.cleaned] or captures
+    comparable = [capture for capture in captures if not capture.is_obfuscated] or captures
     by_node: dict[str, list[NodeCapture]] = {}
-    for capture in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
+    for capture in sorted(
+        comparable, key=lambda capture: (capture.name, -capture.node.collected_at)
+    ):
         newer = by_node.setdefault(capture.name, [])
         if all(
             selected.tool != capture.tool and _is_same_state(selected.node, capture.node)
@@ -194,9 +198,8 @@ def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCaptu
 def _is_same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
     """Returns whether two snapshots were taken close together, and agree on the state of the cluster."""
     states = (node.facts.get(ClusterState) for node in (newer, older))
-    # `sure` has the nodes that are online and not unclean.
-    online = {state.sure if isinstance(state, ClusterState) else None for state in states}
-    return newer.taken - older.taken <= SAME_STATE_SECONDS and len(online) == 1
+    online = {state.online_names if isinstance(state, ClusterState) else None for state in states}
+    return newer.collected_at - older.collected_at <= SAME_STATE_SECONDS and len(online) == 1
 
 
 def merge_captures(captures: Sequence[NodeCapture]) -> NodeSnapshot:
@@ -258,10 +261,10 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
         )
     facts[Services] = call_or_unknown(lambda: explain_services(world, facts))
     node_snapshot = NodeSnapshot(
-        node.name, node.taken, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
+        node.name, node.collected_at, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
     )
     if status := _cib_status(node_snapshot):
-        state = status.cluster(node.taken)
+        state = status.cluster(node.collected_at)
         facts[ClusterState] = state._replace(starting=is_starting(world, state))
         facts[FenceHistory] = recorded_fence_history(node, events)
         # The CIB can stand in for corosync's missing output. But only a designated controller keeps its
@@ -313,7 +316,9 @@ def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeS
     texts = (*node.logs.values(), *map(node.files.text, PACKAGE_LOGS))
     clues = logged.change_clues()
     records = (
-        record for text in texts for record in read_text_log(text, clues, node.taken, node.zone)
+        record
+        for text in texts
+        for record in read_text_log(text, clues, node.collected_at, node.zone)
     )
     fact = changes.find_changes(
         world,
@@ -338,7 +343,7 @@ def _files_with_mtime(node: CollectedNode) -> Iterator[str]:
     """Yields the files in /etc that have kept their modification time. Only sos preserves it; other tools
     give files the time of the copy."""
     for path, file in node.files.files.items() if node.tool == "sos report" else ():
-        if path.startswith("etc/") and file.stat and file.stat.modified < node.taken - 1:
+        if path.startswith("etc/") and file.stat and file.stat.modified < node.collected_at - 1:
             yield f"/{path}"
 
 
@@ -352,9 +357,12 @@ def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
         event
         for origin, text in node.logs.items()
         for event in read_events(
-            origin, read_text_log(text, clues, node.taken, node.zone), node.zone, history=True
+            origin,
+            read_text_log(text, clues, node.collected_at, node.zone),
+            node.zone,
+            history=True,
         )
-        if event.time > node.taken - LOOKBACK_SECONDS
+        if event.time > node.collected_at - LOOKBACK_SECONDS
     )
     for change in list(configuration_changes([NodeLog(node.name, tuple(cib_events))]))[
         -changes.CHANGES_MAX :

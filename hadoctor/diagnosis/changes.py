@@ -73,7 +73,7 @@ def _unread_source_hints(snapshots: Snapshots) -> Iterator[Hint]:
         elif timed_out(fact):
             nodes.setdefault(f"changes ({fact.why})", []).append(member.name)
     for text, names in nodes.items():
-        where = "" if snapshots.alone else f" on {listed(names, 3)}"
+        where = "" if snapshots.is_local_only else f" on {listed(names, 3)}"
         yield Hint(HintKind.CHANGE, f"not checked{where}: {text}")
 
 
@@ -92,8 +92,8 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
         ]
         if intent in STOP_INTENTS.values():
             for name, origin, node_time in known:
-                if snapshots.alone or name in reported.on:
-                    node = "" if snapshots.alone else name
+                if snapshots.is_local_only or name in reported.on:
+                    node = "" if snapshots.is_local_only else name
                     yield Hint(
                         HintKind.ORIGIN,
                         _describe_stop(intent, origin, node_time),

@@ -140,8 +140,8 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
             continue
         if isinstance(saved_record, dict) and name in record._fields and name not in saved_record:
             continue
-        if field.read:
-            value, saved = field.read(value), None
+        if field.convert:
+            value, saved = field.convert(value), None
         if hasattr(value, "_fields"):
             title = _format_title(_comparison_spec(type(value)).title, value)
             label = _join_label(parent.label, field.words, title)
@@ -169,7 +169,7 @@ def _collection_items(
     """Yields the items for the entries of a mapping or tuple, below the item `parent`.
 
     `saved_values` is the collection as JSON, if it was loaded from saved facts."""
-    if not field.partial:
+    if not field.may_be_incomplete:
         # An item without a label marks the collection as complete.
         yield parent._replace(label="")
     template = field.words or f"{name} {{}}"
@@ -270,12 +270,14 @@ def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]
         item = item._replace(collection=item.label)
         flags = {flag.lower(): flag in interface.flags for flag in ("UP", "NOARP", "MULTICAST")}
         settings = {**flags, "MTU": interface.mtu or None, "part of": interface.master}
-        yield from _collection_items(settings, item, Field("{}", partial=True))
+        yield from _collection_items(settings, item, Field("{}", may_be_incomplete=True))
         # A locally administered MAC address is often chosen at random at each boot, so it is left out.
         # These second digits are those without the "local" bit (value 2).
         mac = interface.mac if interface.mac[1:2] in "014589cd" else None
         per_node = item._replace(nature=Nature.NODE_SPECIFIC)
-        yield from _collection_items({"hardware address": mac}, per_node, Field("{}", partial=True))
+        yield from _collection_items(
+            {"hardware address": mac}, per_node, Field("{}", may_be_incomplete=True)
+        )
         # The kernel generates dynamic IPv6 addresses, and replaces them from time to time.
         lasting = (
             assigned
@@ -532,7 +534,7 @@ def symptom_profile(causes: Iterable[Cause], facts: Facts) -> SymptomProfile:
         topic |= _topic_of(causal_role(cause.finding).shows)
         for component in cause.finding.finding.about:
             if component.kind is ThingKind.RESOURCE and isinstance(pacemaker, Pacemaker):
-                for resource in pacemaker.named(component.name):
+                for resource in pacemaker.resources_named(component.name):
                     words |= {
                         word
                         for primitive in resource.primitives()

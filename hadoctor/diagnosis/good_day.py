@@ -76,7 +76,7 @@ def _compare_node(
     differences = tuple(map(_describe_change, sort_by_relevance(unsorted, profile)))
     # The facts and texts that only one of the two snapshots has, and that could not be compared.
     one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
-    return Comparison(live.name, path, saved[path].taken, differences, one_sided)
+    return Comparison(live.name, path, saved[path].collected_at, differences, one_sided)
 
 
 def _paths_for_node(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:

@@ -174,7 +174,7 @@ def pasted_members(
     releases to check against."""
     nodes = parts_by_node(parts)
     shared = [part for part in parts if _is_shared(part)]
-    latest = max(part.answers.taken for part in parts) or current_time
+    latest = max(part.answers.collected_at for part in parts) or current_time
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
         shared_parts = [
@@ -186,7 +186,7 @@ def pasted_members(
             **extract_configs([part.source for part in shared_parts]),
             **extract_configs([part.source for part in node_parts]),
         }
-        taken = max(part.answers.taken for part in node_parts) or latest
+        taken = max(part.answers.collected_at for part in node_parts) or latest
         collected = _as_bundle(name, [*shared_parts, *node_parts], configurations, taken)
         # With several nodes, each finding is prefixed with its node. With one node, the message names it.
         prefix = (name or UNNAMED) if len(nodes) > 1 else ""
@@ -203,7 +203,7 @@ def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[No
     """Yields the pasted log lines of each node."""
     for name, node_parts in parts_by_node(parts).items():
         if text := "".join(part.answers.log for part in node_parts):
-            now = max(part.answers.taken for part in parts) or current_time
+            now = max(part.answers.collected_at for part in parts) or current_time
             yield _with_covered_periods(pasted_node_log(name or UNNAMED, text, now), text, now)
 
 
@@ -261,7 +261,7 @@ def _build_snapshot(
 ) -> NodeSnapshot:
     """Returns the snapshot of a node. Its configurations keep the name and the line numbers of the pasted
     file."""
-    log = pasted_log(node.journal, node.taken, log_name) if node.journal else None
+    log = pasted_log(node.journal, node.collected_at, log_name) if node.journal else None
     base = snapshot_of_bundle(node, log.events if log else ())
     facts: dict[type, Any] = {}
     for kind, fact in (pair for parsed in parts for pair in parsed.answers.facts.items()):
@@ -273,7 +273,7 @@ def _build_snapshot(
         facts[Log] = log._replace(names=_node_names_by_id(node, configurations.get(CONF), running))
         if isinstance(pasted_state := facts.get(ClusterState), ClusterState):
             facts[ClusterState] = with_logged_lines(
-                pasted_state, node.name, node.journal, node.taken
+                pasted_state, node.name, node.journal, node.collected_at
             )
     if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
         # With full shared memory, the tools cannot connect even to a running daemon. So their errors must
@@ -308,7 +308,7 @@ def _node_names_by_id(
     nodes = running.nodes if isinstance(running, RunningMap) else ()
     file = conf and corosync.subject(Source(conf.path, conf.data), DEFAULTS.corosync)
     return {
-        **stated_names([pasted_node_log(node.name, node.journal, node.taken)]),
+        **stated_names([pasted_node_log(node.name, node.journal, node.collected_at)]),
         **(node_names(file.facts.get(Corosync)) if isinstance(file, Subject) else {}),
         **{str(node.nodeid): node.name for node in nodes if node.nodeid},
     }

@@ -159,7 +159,7 @@ class SuspectFinder:
     fits."""
 
     def __init__(self, snapshots: Snapshots) -> None:
-        self._alone = snapshots.alone
+        self._alone = snapshots.is_local_only
         self._members = snapshots.members
         self._roster = Roster(snapshots.members)
         self._nodes = list(_nodes_with_changes(snapshots.members))
@@ -281,7 +281,7 @@ def dependencies_of_cause(cause: Cause, nodes: Iterable[Facts]) -> Effect:
         primitive
         for component in cause.finding.finding.about
         if model and component.kind is thing.ThingKind.RESOURCE
-        for resource in model.named(component.name)
+        for resource in model.resources_named(component.name)
         for primitive in resource.primitives()
     ]
     return dependencies(conditions, primitives)

@@ -216,7 +216,11 @@ def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], l
             shown(data).split("\n"), shown(stripped.data).split("\n"), masked_lines, strict=True
         ):
             # A line that differs between the texts may have a secret that was only recognised in the other.
-            line = hidden if hidden in unchanged else secrets[0].copied(secrets[1].copied(hidden))
+            line = (
+                hidden
+                if hidden in unchanged
+                else secrets[0].mask_copied_text(secrets[1].mask_copied_text(hidden))
+            )
             result.append(raw if line == bare else line)
         *ended, last = result
         return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
     from hadoctor.facts.invariants import Breach, Health
     from hadoctor.facts.node.gaps import Unseen
-    from hadoctor.facts.reasons import Question, Reasons
+    from hadoctor.facts.reasons import Reasons, WhyDownQuestion
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 __all__ = ["MAX_FINDINGS", "Report", "Settings", "Skipped", "describe_exception", "run"]
@@ -474,7 +474,9 @@ class _ReasonFinder:
             limit = LARGE_CIB_TIMEOUT if len(cib) > LARGE_CIB_SIZE else SCHEDULER_TIMEOUT
             remaining = round(max(0, self._until - time.monotonic()))
             situation = Situation(
-                pacemaker, cib, taken=taken.seconds if isinstance(taken, CollectionTime) else 0
+                pacemaker,
+                cib,
+                collected_at=taken.seconds if isinstance(taken, CollectionTime) else 0,
             )
             with Scheduler(min(limit, remaining), route) as scheduler:
                 self._known[key] = find_reasons(scheduler, situation, questions)._replace(
@@ -483,12 +485,12 @@ class _ReasonFinder:
         return subject._replace(facts=subject.facts.with_({Reasons: self._known[key]}))
 
 
-def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question]:
+def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[WhyDownQuestion]:
     """Yields the questions for the scheduler, the most urgent first.
 
     If stopped resources wait for each other, the reason lies with the one at the start of the chain, which
     `WaitFinder.root_blockers` finds. So only that one is asked about."""
-    from hadoctor.facts.reasons import Question, WaitFinder
+    from hadoctor.facts.reasons import WaitFinder, WhyDownQuestion
 
     stopped = {
         id_: state
@@ -496,16 +498,18 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
         if id_ in pacemaker.resources
     }
     firsts = WaitFinder(pacemaker, cluster).root_blockers(stopped)
-    idle = [id_ for id_, state in stopped.items() if state.wanted]
+    idle = [id_ for id_, state in stopped.items() if state.should_run]
     for state in by_resource(cluster):
-        if state.unpromoted and state.wanted and state.id in pacemaker.resources:
-            yield Question(state.id, promoted=True)
+        if state.unpromoted and state.should_run and state.id in pacemaker.resources:
+            yield WhyDownQuestion(state.id, promoted=True)
     # Resources without failures come first.
     independent = [id_ for id_ in idle if firsts[id_] == id_]
-    yield from map(Question, sorted(independent, key=lambda id_: bool(stopped[id_].failures)))
+    yield from map(
+        WhyDownQuestion, sorted(independent, key=lambda id_: bool(stopped[id_].failures))
+    )
     # If the start of a chain is not meant to run, one of the resources that wait for it is asked about.
-    waiting = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].wanted}
-    yield from map(Question, waiting.values())
+    waiting = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].should_run}
+    yield from map(WhyDownQuestion, waiting.values())
     # Finally, the resources that somebody has stopped and that a constraint may ban. A user who starts one
     # of them again should know that it is also banned.
     banning = (
@@ -515,10 +519,12 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
         resource
         for location in banning
         for member in location.members()
-        for resource in pacemaker.named(member.name)
+        for resource in pacemaker.resources_named(member.name)
     )
     banned = {descendant.id for resource in named for descendant in resource.walk()}
-    yield from (Question(id_) for id_, state in stopped.items() if state.stopped and id_ in banned)
+    yield from (
+        WhyDownQuestion(id_) for id_, state in stopped.items() if state.stopped and id_ in banned
+    )
 
 
 # Combines what the nodes of a cluster have found out about its services, before the rules run.

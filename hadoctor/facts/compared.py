@@ -46,10 +46,10 @@ class Field(NamedTuple):
     nature: Nature = Nature.SETTING
     topic: SymptomTopic | None = None
     """None to use the topic of the record."""
-    read: Callable[[Any], object] | None = None
+    convert: Callable[[Any], object] | None = None
     """Converts the field's value into the value to compare. If it is declared under a name that is not a
     field of the record, it receives the whole record."""
-    partial: bool = False
+    may_be_incomplete: bool = False
     """Whether the collection may be incomplete, so that a missing entry proves nothing."""
     moves_with_resources: bool = False
     """Whether resources add entries on the node where they run, so that these entries move between
@@ -67,8 +67,8 @@ class ComparisonSpec(NamedTuple):
 
 
 # Declarations that many records use for their fields.
-STATE, VARYING = Field(nature=Nature.STATE), Field(nature=Nature.VARYING)
-MODE = Field("mode", read=lambda mode: None if mode is None else f"{mode:o}")
+STATE, NOT_COMPARED = Field(nature=Nature.STATE), Field(nature=Nature.VARYING)
+MODE = Field("mode", convert=lambda mode: None if mode is None else f"{mode:o}")
 """For permission bits, which are compared and shown in octal."""
 AT_BOOT = Field("starts at boot", topic=SymptomTopic.NONE)
 """For a flag that says whether a unit is enabled. It has no effect until a reboot, and so causes no
@@ -79,13 +79,13 @@ COMPARISON_SPECS: dict[type, ComparisonSpec] = {}
 def compared(
     title: str = "",
     topic: SymptomTopic | None = None,
-    whole: Field | None = None,
+    other_fields: Field | None = None,
     **fields: Field | str,
 ) -> Callable[[Record], Record]:
     """Returns a class decorator that declares how a record is compared.
 
-    `title` names a record by the fields that identify it, as in "unit {name}". `whole` supplies the nature
-    of all fields that are not listed. In `fields`, a string is short for `Field(words=string)`."""
+    `title` names a record by the fields that identify it, as in "unit {name}". `other_fields` supplies the
+    nature of all fields that are not listed. In `fields`, a string is short for `Field(words=string)`."""
 
     def declare(record: Record) -> Record:
         named = {
@@ -93,12 +93,12 @@ def compared(
             for name, field in fields.items()
         }
         COMPARISON_SPECS[record] = ComparisonSpec(
-            title, topic, whole.nature if whole else Nature.SETTING, named
+            title, topic, other_fields.nature if other_fields else Nature.SETTING, named
         )
         return record
 
     return declare
 
 
-varying = compared(whole=VARYING)
+never_compared = compared(other_fields=NOT_COMPARED)
 """The decorator for a record whose differences between nodes or days mean nothing, and are not reported."""

@@ -56,7 +56,7 @@ def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Itera
     # Inputs are paired only within one example of a document. Ordinary files have the example "".
     by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
-        if subject.whole:
+        if subject.is_whole_configuration:
             by_example.setdefault(subject.example, []).append(subject)
     paired = tuple(pair for related in by_example.values() for pair in pair_configurations(related))
     facts_by_cib = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}

@@ -100,14 +100,14 @@ class Interfaces:
             for family in BITS
         }
 
-    def own(self, literal: object) -> HostAddress | None:
+    def find_address(self, literal: object) -> HostAddress | None:
         """Returns the host's address that equals `literal`; None if the host does not have it. Loopback
         addresses do not count, as every host has them."""
         if not isinstance(literal, Literal) or literal.loopback:
             return None
         return self._by_value.get(literal)
 
-    def near(self, literal: Literal) -> list[HostAddress]:
+    def in_network_of(self, literal: Literal) -> list[HostAddress]:
         """Returns the host's addresses that are in the same network as `literal`, in the order in which
         corosync sees them."""
         matches: list[HostAddress] = []
@@ -139,7 +139,7 @@ class Interfaces:
         return [
             node
             for node in corosync.nodes
-            if any(self.own(parse(entry.text)) for entry in node.addresses.values())
+            if any(self.find_address(parse(entry.text)) for entry in node.addresses.values())
         ]
 
     def contradicts(
@@ -151,7 +151,9 @@ class Interfaces:
         or has an address of another node."""
         # Either the address is missing here although `node` is this host, or it is here although `node` is
         # another host.
-        return isinstance(local, NodelistNode) and (self.own(literal) is None) == (node is local)
+        return isinstance(local, NodelistNode) and (self.find_address(literal) is None) == (
+            node is local
+        )
 
     def bindnetaddr_entries(self, corosync: Corosync) -> dict[int, Entry] | None:
         """Returns the bindnetaddr entries that corosync uses on this host, by link; None if unknown.

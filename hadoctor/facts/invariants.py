@@ -29,7 +29,7 @@ from hadoctor.facts.node.membership import Membership, Quorate
 from hadoctor.facts.node.running import QuorumState, RunningMap, parse_unsigned
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.node.wording import ago, evidence
-from hadoctor.facts.reasons import Question, Reasons, WaitFinder, WantedState
+from hadoctor.facts.reasons import Reasons, WaitFinder, WantedState, WhyDownQuestion
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -189,10 +189,10 @@ def _pacemaker_members(facts: Facts) -> Results:
         return
     running, connections = _known(facts, RunningMap), _connections(facts)
     ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
-    wanted = {resource.id for resource in by_resource(cluster) if resource.wanted}
+    wanted = {resource.id for resource in by_resource(cluster) if resource.should_run}
     for state in cluster.nodes:
         about = (node(state.name),)
-        if state.steady or (cluster.changed and state.online):
+        if state.is_steady_member or (cluster.changed and state.online):
             continue
         if state.type == "member":
             # An offline entry that the nodelist does not have is a leftover, and not a node.
@@ -260,7 +260,7 @@ def _votes(quorum: QuorumState, running: RunningMap) -> Iterator[Breach]:
             QUORUMTOOL,
             severity=Severity.ERROR if is_minority else Severity.WARNING,
         )
-    complete = running.nodes and all(entry.nodeid in running.joined for entry in running.nodes)
+    complete = running.nodes and all(entry.nodeid in running.member_ids for entry in running.nodes)
     if complete and 0 < quorum.total < quorum.expected and quorum.expected != configured:
         text = f"all nodes are members, but they have {quorum.total} of {quorum.expected} votes"
         explained_by = Condition.QDEVICE_LOST | Condition.NO_QUORUM
@@ -291,7 +291,7 @@ def _links(facts: Facts) -> Results:
         others = (entry for entry in running.nodes if entry != running.local_node)
         expected |= {(entry.nodeid, n) for entry in others for n in own & running.addresses(entry)}
     for nodeid, number in sorted(expected - up):
-        if nodeid in (running.joined or knet.connected_nodeids):
+        if nodeid in (running.member_ids or knet.connected_nodeids):
             text = f"link {number} to {running.name(nodeid)} is down"
             yield Breach(text, command, explained_by, links(number), Severity.WARNING)
     for ring in rings.links:
@@ -305,7 +305,7 @@ def _fencing(facts: Facts) -> Results:
     if cluster and not cluster.fencing:
         yield "fencing is off"
         return
-    if cluster is None or pacemaker is None or not pacemaker.whole or cluster.unshown:
+    if cluster is None or pacemaker is None or not pacemaker.is_complete or cluster.unshown:
         return
     running = _known(facts, RunningMap)
     ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
@@ -415,7 +415,7 @@ def _resources(facts: Facts) -> Results:
         yield why
         return
     # An excerpt does not show which resources are wanted where.
-    if pacemaker is None or not pacemaker.whole or cluster.unshown:
+    if pacemaker is None or not pacemaker.is_complete or cluster.unshown:
         return
     obstacles = _cluster_obstacles(cluster)
     if cluster.at_work and not obstacles:
@@ -427,14 +427,14 @@ def _resources(facts: Facts) -> Results:
     for item in (*stopped.values(), *active):
         root = stopped.get(roots.get(item.id, ""), item)
         # The first resource of a chain stands for those that wait for it.
-        if root is not item and root.wanted:
+        if root is not item and root.should_run:
             continue
         if fault := _resource_fault(item, cluster, wanted):
             words, severity = fault
             if (
                 obstacles & Condition.STANDBY
                 or root is not item
-                or reasons.of(Question(item.id)).starts
+                or reasons.of(WhyDownQuestion(item.id)).starts
             ):
                 severity = min(severity, Severity.WARNING)
             yield Breach(
@@ -450,18 +450,18 @@ def _resource_fault(
     item: Instances, cluster: ClusterState, wanted: WantedState
 ) -> tuple[str, Severity] | None:
     """Returns how a resource differs from its wanted state, and how severe that is."""
-    nodes = [name for name in item.nodes if name in cluster.sure]
+    nodes = [name for name in item.nodes if name in cluster.online_names]
     if any(instance.blocked for instance in item.instances):
         return "is blocked", Severity.ERROR
     if any(instance.failed and not instance.ignored for instance in item.instances):
         return "has failed", Severity.ERROR
     if item.stopped or item.first.orphaned:
         return None
-    if not nodes and not wanted.may_be_down(Question(item.id)):
-        return ("is not running", Severity.ERROR) if item.wanted else _UNMANAGED
-    if len(nodes) > 1 and not (item.first.copied or item.first.is_in_transition):
+    if not nodes and not wanted.may_be_down(WhyDownQuestion(item.id)):
+        return ("is not running", Severity.ERROR) if item.should_run else _UNMANAGED
+    if len(nodes) > 1 and not (item.first.is_clone_instance or item.first.is_in_transition):
         return f"is active on {listed(nodes)}", Severity.ERROR
-    if not (nodes and item.first.copied and item.wanted):
+    if not (nodes and item.first.is_clone_instance and item.should_run):
         return None
     primaries = [
         name
@@ -506,7 +506,7 @@ def _failing_resources(facts: Facts) -> Results:
         ]
         numbers = [count.failures for count in recent]
         # The instances of a clone fail independently, whereas another resource takes its fault along.
-        times = max(numbers, default=0) if item.first.copied else sum(numbers)
+        times = max(numbers, default=0) if item.first.is_clone_instance else sum(numbers)
         age = float(min((count.age or 0 for count in recent), default=0))
         resource = pacemaker.resources.get(item.id) if pacemaker else None
         # With a failure-timeout the cluster forgets failures, and only the log has them.
@@ -645,7 +645,7 @@ def quorate_partitions(peers: Peers) -> list[list[Peer]]:
     """Returns the examined nodes of each quorate partition; empty if the nodes were seen at different
     times. Rings with a common member count as one, as a node may not have noticed a change yet."""
     partitions: list[tuple[frozenset[int], list[Peer]]] = []
-    for peer, quorum in peers.each(QuorumState) if peers.simultaneous else ():
+    for peer, quorum in peers.with_fact(QuorumState) if peers.simultaneous else ():
         ring = frozenset(voter.nodeid for voter in quorum.voters if voter.nodeid)
         if quorum.provider and quorum.quorate and ring:
             same = [partition for partition in partitions if partition[0] & ring]
@@ -662,9 +662,9 @@ def describe_split(partitions: list[list[Peer]]) -> str:
 
 def conflicting_controllers(peers: Peers) -> str:
     """Describes how the nodes of one ring disagree about Pacemaker's controller; empty if they do not."""
-    rings = {running.joined for _, running in peers.each(RunningMap)}
+    rings = {running.member_ids for _, running in peers.with_fact(RunningMap)}
     views: dict[str, list[str]] = {}
-    for peer, cluster in peers.each(ClusterState):
+    for peer, cluster in peers.with_fact(ClusterState):
         if cluster.dc and not cluster.changed:
             views.setdefault(cluster.dc, []).append(peer.name)
     if len(rings) != 1 or len(views) < 2 or not peers.simultaneous:

@@ -107,7 +107,9 @@ class Peer:
             return
         by_name = {interface.name: interface for interface in known.interfaces}
         for link, entry in self.node.addresses.items():
-            local = known.own(self.local_node_finder.address(entry, self.corosync.families))
+            local = known.find_address(
+                self.local_node_finder.address(entry, self.corosync.families)
+            )
             if local is not None and local.interface in by_name:
                 yield link, by_name[local.interface]
 
@@ -139,16 +141,18 @@ class Peers:
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-        files = dict(self.each(PacemakerFile))
+        files = dict(self.with_fact(PacemakerFile))
         return max(
-            self.each(Pacemaker), key=lambda pair: cib_version(files.get(pair[0])), default=None
+            self.with_fact(Pacemaker),
+            key=lambda pair: cib_version(files.get(pair[0])),
+            default=None,
         )
 
     @cached_property
     def simultaneous(self) -> bool:
         """Returns whether the nodes were seen at about the same time, even if their clocks differ."""
-        ahead = {peer: offset.seconds for peer, offset in self.each(ClockOffset)}
-        times = [log.now - ahead.get(peer, 0) for peer, log in self.each(Log)]
+        ahead = {peer: offset.seconds for peer, offset in self.with_fact(ClockOffset)}
+        times = [log.now - ahead.get(peer, 0) for peer, log in self.with_fact(Log)]
         return not times or max(times) - min(times) <= SIMULTANEOUS_SECONDS
 
     @cached_property
@@ -167,7 +171,7 @@ class Peers:
             if peer.local_node_finder and peer.node and link in peer.node.addresses
         }
 
-    def each(self, kind: type[T]) -> list[tuple[Peer, T]]:
+    def with_fact(self, kind: type[T]) -> list[tuple[Peer, T]]:
         """Returns the nodes for which a fact is known, each with its value."""
         known = []
         for peer in self.members:

@@ -35,7 +35,7 @@ LONG_TRANSITION_DELAY = 5000
 """The transition-delay, in milliseconds, from which it explains why a resource has not started."""
 
 
-class Question(NamedTuple):
+class WhyDownQuestion(NamedTuple):
     """The question why a resource is not running."""
 
     resource: str
@@ -67,7 +67,7 @@ class SchedulerAnswer(NamedTuple):
 class Reasons(NamedTuple):
     """The scheduler's answers for the resources of a cluster."""
 
-    answers: Mapping[Question, SchedulerAnswer] = {}
+    answers: Mapping[WhyDownQuestion, SchedulerAnswer] = {}
     why_not_asked: str = ""
     """Why the questions that are not in `answers` were not put to the scheduler."""
     source: tuple[str, ...] = ()
@@ -78,7 +78,7 @@ class Reasons(NamedTuple):
         """Returns no answers. This is the default for inputs about which the scheduler was not asked."""
         return NOT_SEARCHED
 
-    def of(self, question: Question) -> SchedulerAnswer:
+    def of(self, question: WhyDownQuestion) -> SchedulerAnswer:
         return self.answers.get(question, SchedulerAnswer(limit=self.why_not_asked))
 
 
@@ -92,7 +92,7 @@ class DownExplainer:
         self._pacemaker, self._cluster, self._reasons = pacemaker, cluster, reasons
         self.waiting = WaitFinder(pacemaker, cluster)
 
-    def why(self, question: Question) -> str:
+    def why(self, question: WhyDownQuestion) -> str:
         answer = self._reasons.of(question)
         if answer.reasons:
             more = f" (there may be more: {answer.limit})" if answer.limit else ""
@@ -108,7 +108,7 @@ class DownExplainer:
         otherwise = f"{NONE_FOUND} ({answer.limit})" if answer.limit else NONE_FOUND
         return next(self._certain_reasons(question), otherwise)
 
-    def _certain_reasons(self, question: Question) -> Iterator[str]:
+    def _certain_reasons(self, question: WhyDownQuestion) -> Iterator[str]:
         """Yields the reasons that are certain without the scheduler."""
         resource = self._pacemaker.resources[question.resource]
         yield from self._disabling_settings(resource, question.promoted)
@@ -172,7 +172,7 @@ def _location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
             for member in (
                 member for member in location.members() if member.role in _ALL_INSTANCE_ROLES
             ):
-                for resource in pacemaker.named(member.name):
+                for resource in pacemaker.resources_named(member.name):
                     bans.setdefault(resource.id, {})[location.node] = location.id
     return bans
 
@@ -251,14 +251,16 @@ class WaitFinder:
             # A dependency with the relation `apart` keeps resources on different nodes, so nothing waits
             # for it.
             if need.to_promote == promoted and need.relation != "apart" and not met:
-                for other in self._pacemaker.named(need.other):
+                for other in self._pacemaker.resources_named(need.other):
                     yield from ((need, primitive) for primitive in [*other.primitives()] or [other])
 
     def _runs(self, name: str, promoted: bool = False) -> bool:
         """Returns whether a resource, or any resource with this tag, is running, and promoted if `promoted`
         is set."""
         # Each state is None if the resource is down, and otherwise whether it is promoted.
-        states = (self._running.get(resource.id) for resource in self._pacemaker.named(name))
+        states = (
+            self._running.get(resource.id) for resource in self._pacemaker.resources_named(name)
+        )
         return any(state is not None and (state or not promoted) for state in states)
 
 
@@ -278,7 +280,7 @@ class WantedState:
         sets = self._pacemaker.cached(related_resources)
         return {sets[name]: purpose for name, purpose in _conditional_resources(self._pacemaker)}
 
-    def purpose(self, question: Question) -> str:
+    def purpose(self, question: WhyDownQuestion) -> str:
         """Returns why a resource may be down on purpose: it runs only at some hours, or at one of several
         sites. Empty if there is no such reason, or if the scheduler names only others."""
         related_set = self._pacemaker.cached(related_resources).get(question.resource, "")
@@ -288,7 +290,7 @@ class WantedState:
             return purpose if any(reason.element_ids & intended for reason in reasons) else ""
         return purpose
 
-    def may_be_down(self, question: Question) -> bool:
+    def may_be_down(self, question: WhyDownQuestion) -> bool:
         """Returns whether a ticket or a rule may keep a resource down on purpose."""
         resource = self._pacemaker.resources.get(question.resource)
         by_rule = resource is not None and any(map(resource.meta_depends_on_rule, STATE_ATTRIBUTES))
@@ -299,12 +301,12 @@ class WantedState:
         resource = self._pacemaker.resources.get(name)
         if (
             not (resource and resource.promotable and resource.clone)
-            or resource.top.kind == "bundle"
+            or resource.outermost.kind == "bundle"
         ):
             return 0, None
         most = _number(resource.clone, 1, "promoted-max", "master-max")
         demoted = setting_text(resource.meta("target-role")).lower() in UNPROMOTED_ROLES
-        optional = demoted or self.may_be_down(Question(name, promoted=True))
+        optional = demoted or self.may_be_down(WhyDownQuestion(name, promoted=True))
         return 0 if optional or most is None else most, most
 
     def nodes_without_instance(self, clone: Instances) -> list[str]:
@@ -314,10 +316,10 @@ class WantedState:
         idle = [
             node.name
             for node in self._cluster.nodes
-            if node.type == "member" and node.steady and node.name not in clone.nodes
+            if node.type == "member" and node.is_steady_member and node.name not in clone.nodes
             if not (node.standby or node.maintenance or node.health in ("red", "yellow"))
         ]
-        if not (idle and resource and resource.clone) or resource.top.kind == "bundle":
+        if not (idle and resource and resource.clone) or resource.outermost.kind == "bundle":
             return []
         instances = sum(len(instance.nodes) for instance in clone.instances)
         limit = _number(resource.clone, instances + 1, "clone-max")
@@ -345,9 +347,11 @@ class WantedState:
                 other
                 for member in location.members()
                 if not is_promoted(member.role or "")
-                for other in self._pacemaker.named(member.name)
+                for other in self._pacemaker.resources_named(member.name)
             )
-            if location.pattern is None and not any(other.top is resource.top for other in named):
+            if location.pattern is None and not any(
+                other.outermost is resource.outermost for other in named
+            ):
                 continue
             exclusive = location.element.get("resource-discovery") == "exclusive"
             if location.node is None or location.score is None or exclusive:
@@ -358,7 +362,7 @@ class WantedState:
 
     def _nodes_of(self, need: MandatoryDependency) -> set[str]:
         """Returns the nodes on which the other resource of a dependency runs in the required role."""
-        others = self._pacemaker.named(need.other)
+        others = self._pacemaker.resources_named(need.other)
         ids = {primitive.id for other in others for primitive in other.primitives()}
         places = [
             {
@@ -387,7 +391,11 @@ def related_resources(pacemaker: Pacemaker) -> dict[str, str]:
     any way. The name is the id of one of them."""
     sets = {id_: [id_] for id_ in pacemaker.resources}
     constrained = (
-        [resource for member in constraint.members() for resource in pacemaker.named(member.name)]
+        [
+            resource
+            for member in constraint.members()
+            for resource in pacemaker.resources_named(member.name)
+        ]
         for constraint in pacemaker.constraints
     )
     for resources in (*([*top.walk()] for top in pacemaker.top_level_resources), *constrained):
@@ -410,7 +418,7 @@ def _conditional_resources(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
             ids = [
                 resource.id
                 for member in constraint.members()
-                for resource in pacemaker.named(member.name)
+                for resource in pacemaker.resources_named(member.name)
             ]
             yield from ((id_, _intended_reason(constraint)) for id_ in ids or pacemaker.resources)
 

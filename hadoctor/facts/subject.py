@@ -117,7 +117,7 @@ class Subject(NamedTuple):
         return f"{self.saved}:" if self.saved else ""
 
     @property
-    def whole(self) -> bool:
+    def is_whole_configuration(self) -> bool:
         """Returns whether it is a program's configuration (not an excerpt or a file in uidgid.d)."""
         return self.language != NODE and self.input.kind != "uidgid.d" and not self.excerpt
 

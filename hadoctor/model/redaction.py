@@ -52,7 +52,7 @@ def reveals_secret(fix: Fix) -> bool:
         # the whole text may make others recognizable, so its new text is searched too.
         if at == at.source.whole and secret_places(text.encode()):
             return True
-        if NearbySecrets((at,)).copied(text) != text:
+        if NearbySecrets((at,)).mask_copied_text(text) != text:
             return True
     return repeats_argument(fix)
 
@@ -156,7 +156,7 @@ class NearbySecrets:
 
         return re.sub(r"\w+", word, text)
 
-    def copied(self, text: str) -> str:
+    def mask_copied_text(self, text: str) -> str:
         """Returns a text that was copied from the source, with stars instead of the secrets in it."""
         return re.sub(r"\w+", self._word, text) if self.secrets else text
 

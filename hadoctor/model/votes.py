@@ -39,7 +39,7 @@ class Votes(NamedTuple):
     configured one. allow_downscale turns this on."""
 
     @property
-    def counted(self) -> bool:
+    def uses_votequorum(self) -> bool:
         """Returns whether votequorum runs, so that the other values matter."""
         return self.provider == "corosync_votequorum"
 

@@ -165,7 +165,11 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
             assert isinstance(interfaces, Interfaces)
             ip = parse(entry.text)
             # Only another address in the same network counts: a missing one is not the file's fault.
-            if isinstance(ip, Literal) and interfaces.near(ip) and not interfaces.own(ip):
+            if (
+                isinstance(ip, Literal)
+                and interfaces.in_network_of(ip)
+                and not interfaces.find_address(ip)
+            ):
                 return version._replace(defect=f"{node.label} does not have the address {ip}")
     return version
 

@@ -437,7 +437,7 @@ def why_offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
             yield f"Pacemaker on {name} does not answer: {polled.why}"
             continue
         states = [node for node in polled.cluster.nodes if node.name == status.uname(name)]
-        if not (polled.cluster.dc and states and states[0].steady):
+        if not (polled.cluster.dc and states and states[0].is_steady_member):
             yield f"node '{name}' is {(fault_of(states[0]) if states else '') or 'not yet online'}"
 
 

@@ -220,7 +220,9 @@ def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     nodes: dict[str, set[str]] = {}
     permanent = {node.name: node.attributes for node in state.pacemaker.nodes}
     for primitive in state.pacemaker.primitives:
-        for node in state.cluster.sure if primitive.clone and primitive.clone.promotable else ():
+        for node in (
+            state.cluster.online_names if primitive.clone and primitive.clone.promotable else ()
+        ):
             name = score_attribute(primitive.id)
             stored = permanent[node].get(name) if node in permanent else None
             score = status.attributes(state.cib, node).get(name, setting_text(stored) or VETO)

@@ -112,7 +112,7 @@ class RepairPlan(NamedTuple):
         cured = {symptom.key for job in self.jobs for symptom in job.cures}
 
         def manual(plan: Plan) -> Plan:
-            urgent = (step for step in plan.procedures if step.turn is not Urgency.LATER)
+            urgent = (step for step in plan.procedures if step.urgency is not Urgency.LATER)
             return Plan(
                 (), tuple(item for item in urgent if not _is_cured(item.cures, cured)), plan.broken
             )
@@ -164,11 +164,11 @@ def repair_plan(
                 continue  # Another node has planned the same change of the cluster.
             judged.add(procedure.rollouts)
             job = procedure
-            if procedure.turn is not Urgency.LATER and procedure.repair:
+            if procedure.urgency is not Urgency.LATER and procedure.repair:
                 job = _node_job(name, procedure.repair, plan, gate)
-            elif procedure.turn is not Urgency.LATER:
+            elif procedure.urgency is not Urgency.LATER:
                 job = _cluster_job(procedure, facts, judge)
-            turns[procedure.turn] += [job] if isinstance(job, Job) else []
+            turns[procedure.urgency] += [job] if isinstance(job, Job) else []
             manual[name].append(procedure if isinstance(job, Job) else job)
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}

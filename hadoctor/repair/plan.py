@@ -213,7 +213,7 @@ def sort_by_urgency(planned: Plan, report: Report, *, selected: bool = False) ->
         return Urgency.FIRST if urgency < repaired else Urgency.AFTER
 
     ordered = sorted(planned.procedures, key=rank)
-    return planned._replace(procedures=tuple(item._replace(turn=turn(item)) for item in ordered))
+    return planned._replace(procedures=tuple(item._replace(urgency=turn(item)) for item in ordered))
 
 
 CONFIG_FOLDERS = (

@@ -249,7 +249,7 @@ class QuorumModel:
         self._votes[name] = NodeVotes(
             next((node.votes for node in conf.nodes if node.label == name), 1),
             self._votes[name].device if name in self._votes and votes.device else 0,
-            count_votes(conf).needed if votes.counted else 0,
+            count_votes(conf).needed if votes.uses_votequorum else 0,
             len(conf.nodes) if votes.wait_for_all and started else 0,
         )
         if started:
@@ -611,6 +611,6 @@ class Simulation:
         ends = [
             (link, parse(addr.text)) for peer in conf.nodes for link, addr in peer.addresses.items()
         ]
-        local = ((link, interfaces.own(address)) for link, address in ends)
+        local = ((link, interfaces.find_address(address)) for link, address in ends)
         by_interface = {link for link, ip in local if ip and ip.interface in words}
         return {link for link, address in ends if address in named} or by_interface

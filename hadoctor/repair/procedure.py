@@ -51,7 +51,7 @@ class Procedure(NamedTuple):
     """Why it is not done automatically."""
     lines: tuple[str, ...]
     """The steps; a line that begins with `$ ` is a command."""
-    turn: Urgency = Urgency.AFTER
+    urgency: Urgency = Urgency.AFTER
     rollouts: tuple[Rollout, ...] = ()
     """The rollouts behind the lines. hadoctor carries out the first one whose requirements hold."""
     job_title: str = ""

@@ -110,7 +110,7 @@ class ClusterStatus(NamedTuple):
         def rank(answer: tuple[str, PacemakerStatus]) -> tuple[object, ...]:
             node, cluster = self.nodes[answer[0]], answer[1].cluster
             has_resources = any(
-                cluster.sure.intersection(resource.nodes) for resource in cluster.resources
+                cluster.online_names.intersection(resource.nodes) for resource in cluster.resources
             )
             size = -len(node.members)
             return not has_resources, not node.quorate, size, answer[0] in avoid, not cluster.dc
@@ -246,7 +246,7 @@ def _is_disconnected(facts: Facts) -> bool:
         return False
     links = () if isinstance(knet, Unknown) else knet.links
     listed = {node.nodeid for node in running.nodes}
-    return bool(listed - running.joined) or not all(link.connected for link in links)
+    return bool(listed - running.member_ids) or not all(link.connected for link in links)
 
 
 def _is_pacemaker_busy(facts: Facts, world: World) -> bool:

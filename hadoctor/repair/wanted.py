@@ -139,12 +139,14 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         return None
     running = [host for host in hosts if not _is_down(host)]
     clustered = (host for host in running if len(_cmap(host).nodes) > 1)
-    main = max(clustered, key=lambda host: (host.quorate, len(_cmap(host).joined)), default=None)
-    joined_ids = _cmap(main).joined if main else frozenset()
+    main = max(
+        clustered, key=lambda host: (host.quorate, len(_cmap(host).member_ids)), default=None
+    )
+    joined_ids = _cmap(main).member_ids if main else frozenset()
     members = [
         host
         for host in running
-        if host is main or (len(joined_ids) > 1 and _cmap(host).joined == joined_ids)
+        if host is main or (len(joined_ids) > 1 and _cmap(host).member_ids == joined_ids)
     ]
     # A single node without quorum has nothing to lose, so it counts as `outside` and may be restarted.
     members = members if main and (main.quorate or members[1:]) else []
@@ -340,7 +342,7 @@ def _netmask(
 
 def _local_address(host: LiveHost, address: str) -> HostAddress | None:
     interfaces = host.facts.get(Interfaces)
-    return interfaces.own(parse(address)) if isinstance(interfaces, Interfaces) else None
+    return interfaces.find_address(parse(address)) if isinstance(interfaces, Interfaces) else None
 
 
 def _plan(

@@ -135,15 +135,15 @@ class BoardInfo(NamedTuple):
     """A phrase with the command that plans repairs, if there is no `plan`."""
     incomplete: bool = False
     """Whether some checks were not possible. The caller reports which."""
-    alone: bool = False
+    is_local_only: bool = False
     """Whether only this node was diagnosed."""
-    noted: tuple[Reported, ...] = ()
+    noted_findings: tuple[Reported, ...] = ()
     """The info findings that the board names."""
 
 
 def document(report: Report, node_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
     """Yields the lines of the whole report. `columns` is its width, or 0 for no limit."""
-    node_info = node_info._replace(noted=tuple(_notable_infos(report, node_info)))
+    node_info = node_info._replace(noted_findings=tuple(_notable_infos(report, node_info)))
     causes = [with_remedy(node_info.plan, cause) for cause in fold_causes(report.causes)]
     layers = list((_layer_table if verbose else _layer_summary)(report, causes, node_info, columns))
 
@@ -197,10 +197,12 @@ def body(
     """Yields the lines below the status of the layers. `background` follows the findings."""
     yield from _problems(causes, detail, columns)
     if detail.short:
-        node_info = node_info._replace(noted=())
-    if node_info.noted and not detail.verbose:
+        node_info = node_info._replace(noted_findings=())
+    if node_info.noted_findings and not detail.verbose:
         yield [("plain", "for information:")]
-        yield from (line for info in node_info.noted for line in short_lines(ShownFinding(info)))
+        yield from (
+            line for info in node_info.noted_findings for line in short_lines(ShownFinding(info))
+        )
         yield []
     yield from background
     if report.account.recent:
@@ -345,7 +347,7 @@ def _notable_infos(report: Report, node_info: BoardInfo) -> Iterator[Reported]:
 
 
 def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]:
-    for info in node_info.noted:
+    for info in node_info.noted_findings:
         if layer_of(info) == name:
             text = printable(f"info {info.code} {info.finding.message}")
             return [
@@ -604,14 +606,14 @@ def _closing_lines(
     `severity_counts` counts the listed findings, and `repair_offer` is the phrase from
     `describe_repairs`."""
     errors, warnings = severity_counts[Severity.ERROR], severity_counts[Severity.WARNING]
-    infos = report.count(Severity.INFO) - len(node_info.noted)
+    infos = report.count(Severity.INFO) - len(node_info.noted_findings)
     more = [f"hadoctor rule {report.findings[0].code}"] if errors or warnings else []
     hidden = ["details"] if errors or warnings else []
     hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
-    if node_info.alone and not node_info.selected and not report.unseen and not errors:
+    if node_info.is_local_only and not node_info.selected and not report.unseen and not errors:
         more.append("--all (the nodes were not compared)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
@@ -752,7 +754,7 @@ def describe_repairs(plan: Plan, first: Iterable[Reported]) -> str:
     codes = ", ".join(
         dict.fromkeys(repair.cures[0].code for repair in plan.repairs if repair.cures)
     )
-    has_steps = any(procedure.turn is not Urgency.LATER for procedure in plan.procedures)
+    has_steps = any(procedure.urgency is not Urgency.LATER for procedure in plan.procedures)
     parts = (
         "shows what to do" if has_steps else "",
         f"has {repairs} for {codes}" if repairs else "",

@@ -384,7 +384,7 @@ def describe_state(facts: Facts) -> str:
         online = sum(node_state.online for node_state in members)
         words.append(f"{online} of {plural(len(members), 'node')} online")
     elif isinstance(running, RunningMap):
-        words.append(f"{len(running.joined)} of {plural(len(running.nodes), 'node')} online")
+        words.append(f"{len(running.member_ids)} of {plural(len(running.nodes), 'node')} online")
     if isinstance(quorum, QuorumState) and quorum.quorate:
         words.append("quorate")
     if isinstance(cluster, ClusterState):
@@ -415,7 +415,9 @@ def used_origins(diagnosis: Diagnosis) -> list[BundleOrigin]:
 
 def describe_collection_time(diagnosis: Diagnosis) -> str:
     origins = used_origins(diagnosis)
-    return f"collected {format_date(max(origin.taken for origin in origins), origins[0].zone)}"
+    return (
+        f"collected {format_date(max(origin.collected_at for origin in origins), origins[0].zone)}"
+    )
 
 
 def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
@@ -431,12 +433,15 @@ def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
     for origin in diagnosis.snapshots.origins:
         label, tool = (
             "from" if origin.used else "not used:",
-            "cleaned " * origin.cleaned + origin.tool,
+            "cleaned " * origin.is_obfuscated + origin.tool,
         )
         if not (origin.used and detail.short):
             bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, origins in bundles.items():
-        names, when = listed(item.node for item in origins), format_date(origins[0].taken, zone)
+        names, when = (
+            listed(item.node for item in origins),
+            format_date(origins[0].collected_at, zone),
+        )
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
     if any(item.tool == "supportconfig" for item in used_origins(diagnosis)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
@@ -457,10 +462,10 @@ def caveats(diagnosis: Diagnosis) -> Iterator[str]:
             f"{listed(no_firewall)}: not checked: the firewall, which may be the cause;"
             " 'hadoctor show facts' on the node saves its rules"
         )
-    times = [origin.taken for origin in used_origins(diagnosis)]
+    times = [origin.collected_at for origin in used_origins(diagnosis)]
     if times and max(times) - min(times) > SAME_STATE_SECONDS:
         yield "the nodes were collected at different times, so they may show different states"
-    if any(origin.cleaned and not origin.used for origin in snapshots.origins):
+    if any(origin.is_obfuscated and not origin.used for origin in snapshots.origins):
         yield "reports that were cleaned separately have unrelated names: diagnose each alone"
 
 

@@ -57,7 +57,7 @@ def render_diagnosis(
         lines = pasted_document(
             diagnosis, snapshots.pasted, columns, verbose=verbose, selected=selected
         )
-    elif snapshots.alone:
+    elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
         node_info = board.BoardInfo(
@@ -66,7 +66,7 @@ def render_diagnosis(
             unused_layers(diagnosis.facts),
             selected,
             plan,
-            alone=True,
+            is_local_only=True,
         )
         lines = board.document(report, node_info, verbose, columns)
     else:
@@ -99,7 +99,7 @@ def describe_recognised(pasted: Pasted) -> str:
 
 
 def requests_for_output(pasted: Pasted) -> Iterator[str]:
-    for command, node in pasted.wanted:
+    for command, node in pasted.wanted_outputs:
         yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
 
 
@@ -114,10 +114,10 @@ def pasted_document(
         yield []
         yield from _pasted_causes(causes, detail, columns)
         yield from _pasted_conclusion(diagnosis, causes, detail, columns, selected=selected)
-        if pasted.wanted:
-            where = printable(pasted.wanted[0].node) or "the same node"
+        if pasted.wanted_outputs:
+            where = printable(pasted.wanted_outputs[0].node) or "the same node"
             yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
-            yield from ([("plain", f"  {request.command}")] for request in pasted.wanted)
+            yield from ([("plain", f"  {request.command}")] for request in pasted.wanted_outputs)
 
     ending = repeat_cause(causes, columns)
     if diagnosis.history and not causes:

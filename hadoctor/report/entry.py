@@ -213,7 +213,7 @@ def corrected_line(fix: Fix) -> str:
     # `line_text` recognises a secret by the name before it. That name may be in another line, or the fix
     # may have moved it away, so the secrets of the original text are masked too.
     near = NearbySecrets((fix.edits[0].span.source.span(start, end),))
-    return near.copied(line_text(new[0].rstrip(b"\r")))
+    return near.mask_copied_text(line_text(new[0].rstrip(b"\r")))
 
 
 def _count_equal_lines(before: Sequence[bytes], after: Sequence[bytes]) -> int:

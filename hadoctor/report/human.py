@@ -154,7 +154,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         hidden,
         visible_uncounted,
         listed=in_list,
-        dated=bool(older_release_line),
+        omits_upgrade_findings=bool(older_release_line),
         verbose=options.verbose,
     )
     if report.verdicts is not None:
@@ -313,7 +313,7 @@ def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]
         ("path", path),
         ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
     ]
-    for down in reasons(verdict.never, limit):
+    for down in reasons(verdict.always_down, limit):
         yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
     for loss in verdict.losses:
         yield from _loss_lines(loss, limit)

@@ -73,7 +73,7 @@ def postponed_codes(planned: RepairPlan) -> str:
     """Returns the codes of the findings whose procedures can wait, as a value for --select. Such procedures
     are only planned if the user selects them."""
     procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
-    later = (procedure for procedure in procedures if procedure.turn is Urgency.LATER)
+    later = (procedure for procedure in procedures if procedure.urgency is Urgency.LATER)
     return ",".join(dict.fromkeys(cure.code for procedure in later for cure in procedure.cures))
 
 
@@ -178,7 +178,7 @@ def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
     nodes: dict[tuple[tuple[Piece, ...], ...], list[str]] = {}
     for name, plan in plans.items():
         urgent = tuple(
-            procedure for procedure in plan.procedures if procedure.turn is not Urgency.LATER
+            procedure for procedure in plan.procedures if procedure.urgency is not Urgency.LATER
         )
         if lines := tuple(map(tuple, repairs.plan_document(plan._replace(procedures=urgent)))):
             nodes.setdefault(lines, []).append(name)

@@ -118,7 +118,9 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
             "recognised": [
                 {"what": what, "node": node or None} for what, node in pasted.recognised
             ],
-            "wanted": [{"command": line, "node": node or None} for line, node in pasted.wanted],
+            "wanted": [
+                {"command": line, "node": node or None} for line, node in pasted.wanted_outputs
+            ],
         }
     from hadoctor.report.cluster_board import iso_timestamp
     from hadoctor.report.history.terminal import timeline
@@ -129,7 +131,7 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
                 "path": origin.path,
                 "tool": origin.tool,
                 "node": origin.node,
-                "collected": iso_timestamp(origin.taken, origin.zone),
+                "collected": iso_timestamp(origin.collected_at, origin.zone),
                 "used": origin.used,
             }
             for origin in diagnosis.snapshots.origins
@@ -273,7 +275,7 @@ def _cluster_verdict(verdict: Verdict) -> dict[str, Any]:
         "unchecked": verdict.unchecked or None,
         "nodes": list(verdict.nodes),
         "placement": _placement(verdict.placement),
-        "never": [down._asdict() for down in verdict.never],
+        "never": [down._asdict() for down in verdict.always_down],
         "losses": [
             {
                 "node": loss.node,

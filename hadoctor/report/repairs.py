@@ -55,7 +55,7 @@ Lines = Iterator[list[Piece]]
 def plan_document(plan: Plan) -> Lines:
     """Yields the whole plan for the terminal."""
     for procedure in plan.procedures:
-        if procedure.turn is Urgency.FIRST:
+        if procedure.urgency is Urgency.FIRST:
             yield from _procedure_lines(procedure)
             yield []
     if plan.repairs:
@@ -66,10 +66,10 @@ def plan_document(plan: Plan) -> Lines:
         yield from details(repair)
         yield []
     for procedure in plan.procedures:
-        if procedure.turn is Urgency.AFTER:
+        if procedure.urgency is Urgency.AFTER:
             yield from _procedure_lines(procedure)
             yield []
-    later = [procedure for procedure in plan.procedures if procedure.turn is Urgency.LATER]
+    later = [procedure for procedure in plan.procedures if procedure.urgency is Urgency.LATER]
     for procedure in later:
         codes = dict.fromkeys(symptom.code for symptom in procedure.cures)
         pages = "; ".join(f"hadoctor rule {code}" for code in codes)

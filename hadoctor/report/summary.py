@@ -37,20 +37,21 @@ def summary(
     uncounted: Sequence[ShownFinding],
     *,
     listed: bool,
-    dated: bool,
+    omits_upgrade_findings: bool,
     verbose: bool,
 ) -> Iterator[list[Piece]]:
     """Yields the summary.
 
     `shown` and `uncounted` are the displayed findings that count and that do not count. `hidden` is the
     number of info findings that are not in `shown`. `listed` says whether some findings got only one line,
-    and `dated` whether `fold.omit_upgrade_findings` has removed findings from `uncounted`."""
+    and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
+    `uncounted`."""
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:
         yield _counts(report, shown, hidden)
     if report.uncounted:
-        yield _uncounted_line(report.uncounted, uncounted, dated=dated)
+        yield _uncounted_line(report.uncounted, uncounted, dated=omits_upgrade_findings)
     fixes = _describe_fixes(shown, fixable_files(report))
     if fixes:
         yield [HANG, ("dim", fixes)]

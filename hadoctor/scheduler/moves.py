@@ -13,7 +13,7 @@ from hadoctor.facts.node.cluster import (
     ResourceState,
     without_instance_number,
 )
-from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question, Reasons, WaitFinder
+from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Reasons, WaitFinder, WhyDownQuestion
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
@@ -137,14 +137,14 @@ def explain_stopped(
     down_resources: StoppedResources,
     state: ClusterState,
     pacemaker: Pacemaker,
-    search: Callable[[Sequence[Question]], Reasons] = lambda _: NOT_SEARCHED,
+    search: Callable[[Sequence[WhyDownQuestion]], Reasons] = lambda _: NOT_SEARCHED,
     cause: str = "",
 ) -> tuple[DownResource, ...]:
     """Returns the stopped resources with their reasons.
 
     `cause` is a reason that stops the whole cluster; if it is given, `search` is not called."""
     questions = {
-        name: Question(id_, down_resources[id_])
+        name: WhyDownQuestion(id_, down_resources[id_])
         for name, id_ in _merge_members(down_resources, pacemaker).items()
     }
     # For each resource, this is the stopped resource that it waits for in the end, or else itself.
@@ -159,7 +159,7 @@ def explain_stopped(
         pacemaker, state, search(independent) if independent and not cause else NOT_SEARCHED
     )
 
-    def why(question: Question) -> str:
+    def why(question: WhyDownQuestion) -> str:
         return "nothing is promoted: " * question.promoted + (cause or explanation.why(question))
 
     return tuple(DownResource(name, why(question)) for name, question in questions.items())

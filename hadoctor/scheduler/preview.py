@@ -88,7 +88,7 @@ class Situation(NamedTuple):
     cib: bytes
     assumed: tuple[str, ...] = ()
     """The assumptions of a synthetic status; empty if the status is real."""
-    taken: float = 0.0
+    collected_at: float = 0.0
     """When the status was saved, in seconds since the epoch; 0 for now."""
     replicas: tuple[ReplicaReport, ...] = ()
     """What the services themselves say about their replicas."""

@@ -56,12 +56,14 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
     if not in_standby:
         return
     active_count = len(pacemaker.nodes) - len(in_standby)
-    no_node_left = pacemaker.whole and not active_count and not _may_have_unlisted_nodes(pacemaker)
+    no_node_left = (
+        pacemaker.is_complete and not active_count and not _may_have_unlisted_nodes(pacemaker)
+    )
     names = quoted([node.name for node, _ in in_standby], 8)
     remaining = "no node" if no_node_left else f"{active_count} of {len(pacemaker.nodes)} nodes"
     yield Finding(
         (f"nodes {names} are in standby" if len(in_standby) > 1 else f"node {names} is in standby")
-        + (f", which leaves {remaining} to run resources" if pacemaker.whole else ""),
+        + (f", which leaves {remaining} to run resources" if pacemaker.is_complete else ""),
         in_standby[0][1].at,
         notes=repetition_notes([setting.at for _, setting in in_standby], "and here"),
         why="standby survives reboots: it lasts until someone ends it",

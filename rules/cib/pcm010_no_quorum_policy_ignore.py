@@ -54,7 +54,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     if setting is None or (setting.value or "").lower() != "ignore":
         return
     circumstance, key_path, severity = "", None, Severity.WARNING
-    if isinstance(corosync, Corosync) and corosync.votes.counted:
+    if isinstance(corosync, Corosync) and corosync.votes.uses_votequorum:
         if corosync.votes.two_node_in_force:
             circumstance, key_path = (
                 "although two_node already keeps one node quorate",
@@ -66,7 +66,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         severity = Severity.ERROR
     elif len(pacemaker.members) >= 3:
         circumstance, severity = f"in a cluster of {len(pacemaker.members)} nodes", Severity.ERROR
-    elif pacemaker.whole and len(pacemaker.members) == 1:
+    elif pacemaker.is_complete and len(pacemaker.members) == 1:
         severity = Severity.INFO
     if pacemaker.fencing is False:
         severity = min(severity, Severity.WARNING)  # FEN027 reports this case as an error.

@@ -48,7 +48,9 @@ CONTROLD = ("ocf:pacemaker:controld", "ocf:heartbeat:controld")
 @rule("PCM014", severity=Severity.WARNING)
 def dlm_needs_freeze(pacemaker: Pacemaker) -> Findings:
     policy = pacemaker.property("no-quorum-policy")
-    if (policy is None and not pacemaker.whole) or pacemaker.properties.depends("no-quorum-policy"):
+    if (policy is None and not pacemaker.is_complete) or pacemaker.properties.depends_on_rule(
+        "no-quorum-policy"
+    ):
         return
     value = "stop" if policy is None else (policy.value or "").lower()
     dlm = next(

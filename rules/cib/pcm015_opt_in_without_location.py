@@ -61,9 +61,13 @@ MAX_PATTERNS = 50
 @rule("PCM015", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
 def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("symmetric-cluster")
-    if setting is None or not pacemaker.whole or values.boolean(setting.value or "") is not False:
+    if (
+        setting is None
+        or not pacemaker.is_complete
+        or values.boolean(setting.value or "") is not False
+    ):
         return
-    if pacemaker.properties.depends("symmetric-cluster"):
+    if pacemaker.properties.depends_on_rule("symmetric-cluster"):
         return
     unplaced = list(_resources_without_location(pacemaker))
     if unplaced:
@@ -95,7 +99,7 @@ def _resources_without_location(pacemaker: Pacemaker) -> Iterator[Resource]:
         if location.pattern is not None:
             patterns.append(location.pattern)
         for member in location.members():
-            allowed.update(resource.id for resource in pacemaker.named(member.name))
+            allowed.update(resource.id for resource in pacemaker.resources_named(member.name))
     if len(patterns) > MAX_PATTERNS:
         return
     for resource in pacemaker.top_level_resources:

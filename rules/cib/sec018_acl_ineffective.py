@@ -62,8 +62,8 @@ def acl_ineffective(pacemaker: Pacemaker) -> Findings:
             )
     setting = pacemaker.property("enable-acl")
     off = setting is not None and values.boolean(setting.value or "") is not True
-    missing = setting is None and pacemaker.whole
-    if users and (off or missing) and not pacemaker.properties.depends("enable-acl"):
+    missing = setting is None and pacemaker.is_complete
+    if users and (off or missing) and not pacemaker.properties.depends_on_rule("enable-acl"):
         state = f"is '{setting.value}'" if setting else "is not set"
         yield Finding(
             f"access control lists have no effect: enable-acl {state}",

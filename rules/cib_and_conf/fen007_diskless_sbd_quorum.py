@@ -75,7 +75,7 @@ def diskless_sbd_quorum(
         return
     node_count = len(corosync.nodes)
     # Only an even number of nodes without a quorum device can split into equal halves.
-    if not votes.counted or votes.device or node_count % 2 or node_count == 0:
+    if not votes.uses_votequorum or votes.device or node_count % 2 or node_count == 0:
         return
     two_node = corosync.entry("quorum.two_node")
     if node_count == 2 and votes.two_node and two_node is not None:

@@ -62,7 +62,11 @@ def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findin
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
     fencing_setting = pacemaker.fencing_enabled_setting
     if not (
-        votes.counted and votes.two_node_in_force and votes.nodes == 2 and entry and fencing_setting
+        votes.uses_votequorum
+        and votes.two_node_in_force
+        and votes.nodes == 2
+        and entry
+        and fencing_setting
     ):
         return
     if pacemaker.fencing is False:

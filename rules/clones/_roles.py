@@ -13,7 +13,8 @@ def tied_to_role(
     roles of the clone."""
     representatives, tied = pacemaker.cached(_role_colocations)
     return any(
-        (representatives.get(resource.top, resource.top), clone, role) in tied for role in roles
+        (representatives.get(resource.outermost, resource.outermost), clone, role) in tied
+        for role in roles
     )
 
 
@@ -33,7 +34,13 @@ def _role_colocations(
             if clone.promotable and role:
                 # To avoid the promoted instance counts as a colocation with the unpromoted role.
                 role_name = "unpromoted" if pair.score < 0 and is_promoted(role) else role.lower()
-                tied.add((representatives.get(resource.top, resource.top), clone.top, role_name))
+                tied.add(
+                    (
+                        representatives.get(resource.outermost, resource.outermost),
+                        clone.outermost,
+                        role_name,
+                    )
+                )
     return representatives, tied
 
 
@@ -42,8 +49,8 @@ def _representatives(pairs: tuple[ConstraintPair, ...]) -> dict[Resource, Resour
     neighbours: dict[Resource, list[Resource]] = {}
     for pair in pairs:
         if pair.score > 0 and not pair.follower.clone and not pair.leader.clone:
-            neighbours.setdefault(pair.follower.top, []).append(pair.leader.top)
-            neighbours.setdefault(pair.leader.top, []).append(pair.follower.top)
+            neighbours.setdefault(pair.follower.outermost, []).append(pair.leader.outermost)
+            neighbours.setdefault(pair.leader.outermost, []).append(pair.follower.outermost)
     representatives: dict[Resource, Resource] = {}
     for representative in neighbours:
         todo = [representative]

@@ -53,12 +53,12 @@ def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
     ):
         return
     for pair in pacemaker.cached(colocation_pairs):
-        follower, clone = pair.follower, pair.leader.top
+        follower, clone = pair.follower, pair.leader.outermost
         if pair.score <= 0 or follower.clone or not _has_one_primary(clone):
             continue
         if tied_to_role(
             pacemaker, follower, clone, (*PROMOTED_ROLES, *UNPROMOTED_ROLES)
-        ) or follower.top.id in pacemaker.cached(placed_by_service_state):
+        ) or follower.outermost.id in pacemaker.cached(placed_by_service_state):
             continue
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",

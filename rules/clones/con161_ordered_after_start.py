@@ -71,7 +71,7 @@ def ordered_after_start(pacemaker: Pacemaker) -> Findings:
 
 def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
     for pair in pacemaker.cached(order_pairs):
-        follower, clone = pair.follower, pair.leader.top
+        follower, clone = pair.follower, pair.leader.outermost
         if pair.actions != ("start", "start") or follower.clone or not clone.promotable:
             continue
         # A tool of the agent's vendor writes these constraints, so they are not the administrator's
@@ -99,16 +99,17 @@ def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
 def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
     # Any order between the two shows that the administrator has considered it.
     handled = {
-        frozenset((pair.follower.top, pair.leader.top)) for pair in pacemaker.cached(order_pairs)
+        frozenset((pair.follower.outermost, pair.leader.outermost))
+        for pair in pacemaker.cached(order_pairs)
     }
     stack = StorageStack(pacemaker)
     for pair in pacemaker.cached(colocation_pairs):
-        follower, clone = pair.follower.top, pair.leader.top
+        follower, clone = pair.follower.outermost, pair.leader.outermost
         if pair.score != INFINITY or not is_promoted(pair.as_leader.role) or not clone.promotable:
             continue
         if follower.clone or frozenset((follower, clone)) in handled:
             continue
-        if pacemaker.whole and stack.disk_dependency(pair.follower, clone, promoted=True):
+        if pacemaker.is_complete and stack.disk_dependency(pair.follower, clone, promoted=True):
             continue  # CON006 reports this.
         if _needs_order(follower, clone) and _is_unordered(pacemaker, follower, clone):
             handled.add(frozenset((follower, clone)))

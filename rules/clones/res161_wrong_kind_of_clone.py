@@ -92,5 +92,5 @@ def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:
         return False
     if resource.clone is None:
         # In an incomplete configuration, the clone may be in the part that is missing.
-        return pacemaker.whole
+        return pacemaker.is_complete
     return kind == "promotable clone" and resource.promotable is False

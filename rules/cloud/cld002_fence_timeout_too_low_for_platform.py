@@ -50,7 +50,11 @@ def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform)
             continue
         key, timeout_ms, setting, _ = effective_timeout(pacemaker, device)
         minimum = min(platform.fence_timeouts)
-        if timeout_ms is None or timeout_ms >= 1000 * minimum or not (setting or pacemaker.whole):
+        if (
+            timeout_ms is None
+            or timeout_ms >= 1000 * minimum
+            or not (setting or pacemaker.is_complete)
+        ):
             continue
         recommended = str(platform.fence_timeout)
         yield Finding(

@@ -55,7 +55,7 @@ def fence_delay_too_low_for_platform(
     pacemaker: Pacemaker, platform: Platform, corosync: Corosync | Unknown
 ) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not (pacemaker.whole and pacemaker.fencing and has_two_nodes(pacemaker, conf)):
+    if not (pacemaker.is_complete and pacemaker.fencing and has_two_nodes(pacemaker, conf)):
         return
     devices = [
         device

@@ -58,7 +58,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON006", severity=Severity.WARNING)
 def colocation_without_order(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole:
+    if not pacemaker.is_complete:
         return
     # In both loops, `upper` is the resource that may need a disk, and `lower` the one that may provide it.
     # The searches in the graphs return None if they take too long, which is not reported.

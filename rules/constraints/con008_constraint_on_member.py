@@ -64,7 +64,7 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
             elif isinstance(constraint, Colocation) and _is_member_of_outside_group(
                 constraint, resource, pacemaker
             ):
-                group = resource.top
+                group = resource.outermost
                 yield Finding(
                     f"colocation with '{resource.id}' instead of its group '{group.id}'",
                     member.at,
@@ -86,7 +86,8 @@ def _is_member_of_outside_group(
         return False
     others = (pacemaker.resources.get(member.name) for member in constraint.members())
     return all(
-        other is None or other is resource or other.top is not resource.top for other in others
+        other is None or other is resource or other.outermost is not resource.outermost
+        for other in others
     )
 
 

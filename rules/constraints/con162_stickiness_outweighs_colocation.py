@@ -55,10 +55,10 @@ def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
         return
     pairs = pacemaker.cached(colocation_pairs)
     totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top_level_resources}
-    mandatory_followers = {pair.follower.top for pair in pairs if pair.score == INFINITY}
+    mandatory_followers = {pair.follower.outermost for pair in pairs if pair.score == INFINITY}
     seen = set()
     for pair in pairs:
-        follower, leader, score = pair.follower.top, pair.leader.top, abs(pair.score)
+        follower, leader, score = pair.follower.outermost, pair.leader.outermost, abs(pair.score)
         total = totals[follower]
         if (
             follower.clone

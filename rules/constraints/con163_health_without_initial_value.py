@@ -56,7 +56,7 @@ SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk"
 
 @rule("CON163", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
-    for location in pacemaker.locations if pacemaker.whole else ():
+    for location in pacemaker.locations if pacemaker.is_complete else ():
         for rule_element in location.rules:
             name = rule_element.get("score-attribute") or ""
             if (
@@ -71,7 +71,7 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
             nodes = [node.name for node in pacemaker.members if name not in node.attributes]
             if guarded or not nodes or name in transient_attribute_names(file):
                 continue
-            if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden:
+            if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden_parts:
                 why = f"the output does not show whether a node has '{name}'"
                 yield Unchecked(why, rule_element.place("score-attribute"))
                 continue

@@ -71,7 +71,7 @@ SKIPPED_PREFIXES = (
 
 @rule("CON166", severity=Severity.WARNING)
 def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
-    used = dict(_used_attributes(pacemaker)) if pacemaker.whole and pacemaker.nodes else {}
+    used = dict(_used_attributes(pacemaker)) if pacemaker.is_complete and pacemaker.nodes else {}
     if not used:
         return
     patterns = {
@@ -90,7 +90,7 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         ):
             continue
         at = expression.place("attribute")
-        if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden:
+        if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden_parts:
             yield Unchecked(f"the output does not show whether a node has '{name}'", at)
             continue
         if unknown_service is not None:

@@ -61,7 +61,7 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
         return
     with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
     severity = Severity.WARNING if with_data is None else Severity.ERROR
-    if pacemaker.whole and len(pacemaker.members) == 1:
+    if pacemaker.is_complete and len(pacemaker.members) == 1:
         severity = Severity.INFO
     devices = [device for device in fence_devices(pacemaker) if not device.disabled]
     remark = f", although '{with_data.id}' stores data" if with_data is not None else ""

@@ -48,7 +48,7 @@ from hadoctor.rule import Condition, Findings, rule
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
 )
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole or pacemaker.fencing is not True or pacemaker.fence_devices:
+    if not pacemaker.is_complete or pacemaker.fencing is not True or pacemaker.fence_devices:
         return
     if not pacemaker.services or any(primitive.agent is None for primitive in pacemaker.primitives):
         return

@@ -54,7 +54,11 @@ from hadoctor.rule import Condition, Findings, rule
 @rule("FEN004", severity=Severity.WARNING, finds=Condition.FENCE_RACE)
 def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not has_two_nodes(pacemaker, conf):
+    if (
+        not pacemaker.is_complete
+        or pacemaker.fencing is not True
+        or not has_two_nodes(pacemaker, conf)
+    ):
         return
     devices = racing_devices(pacemaker)
     if not devices or any(device.may_delay for device in devices) or priority_delay(pacemaker):

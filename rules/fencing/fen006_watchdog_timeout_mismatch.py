@@ -63,7 +63,7 @@ def watchdog_timeout_mismatch(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, sbd: SbdFile | Unknown
 ) -> Findings:
     setting = fencing.watchdog_timeout(pacemaker)
-    if setting is None or pacemaker.properties.depends(setting.name):
+    if setting is None or pacemaker.properties.depends_on_rule(setting.name):
         return
     have_watchdog = pacemaker.property("have-watchdog")
     if have_watchdog is not None and fencing.is_sbd_running(pacemaker) is False:

@@ -57,7 +57,11 @@ from hadoctor.rule import Findings, rule
 @rule("FEN012", severity=Severity.WARNING)
 def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not has_two_nodes(pacemaker, conf):
+    if (
+        not pacemaker.is_complete
+        or pacemaker.fencing is not True
+        or not has_two_nodes(pacemaker, conf)
+    ):
         return
     if priority_delay(pacemaker) or (conf is not None and conf.votes.device):
         return
@@ -96,7 +100,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
 def _fixed_delay(device: FenceDevice) -> int | None:
     """Returns the delay of the device in milliseconds, or None unless it is fixed and the same for all
     nodes."""
-    if any(map(device.depends, DELAY_PARAMETERS)):
+    if any(map(device.depends_on_rule, DELAY_PARAMETERS)):
         return None
     if values.interval(device.text("pcmk_delay_max") or "0", device.target):
         return None

@@ -47,7 +47,11 @@ from hadoctor.rule import Findings, rule
 @rule("FEN013", severity=Severity.WARNING)
 def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
     setting = priority_delay(pacemaker)
-    if setting is None or not pacemaker.whole or pacemaker.properties.depends(setting.name):
+    if (
+        setting is None
+        or not pacemaker.is_complete
+        or pacemaker.properties.depends_on_rule(setting.name)
+    ):
         return
     if any(service.meta_depends_on_rule("priority") for service in pacemaker.services):
         return

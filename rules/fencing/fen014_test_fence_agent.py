@@ -59,7 +59,7 @@ def test_fence_agent(pacemaker: Pacemaker) -> Findings:
                 why="a lost node is not reliably fenced",
             )
     others = [device for device in devices if device.type != KDUMP_AGENT]
-    if devices and pacemaker.whole and not others and watchdog_timeout(pacemaker) is None:
+    if devices and pacemaker.is_complete and not others and watchdog_timeout(pacemaker) is None:
         yield Finding(
             f"'{devices[0].id}' is the only fence device, but {KDUMP_AGENT} cannot switch off a node",
             devices[0].resource.agent_at,

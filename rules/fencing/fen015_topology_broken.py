@@ -120,7 +120,7 @@ def _check_devices(
         resource = pacemaker.resources.get(name)
         if not name or ("device", name) in reported:
             continue
-        if resource is None and pacemaker.whole:
+        if resource is None and pacemaker.is_complete:
             reported.add(("device", name))
             meant = suggest(name, [device.id for device in pacemaker.fence_devices])
             yield Finding(

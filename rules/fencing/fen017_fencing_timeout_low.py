@@ -71,7 +71,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
     if timeout is None:
         return
     timeout_ms, setting = timeout
-    if setting is None and not pacemaker.whole:
+    if setting is None and not pacemaker.is_complete:
         return
     name = setting.name if setting is not None else pacemaker.spellings("fencing-timeout")[0]
     state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
@@ -124,7 +124,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
             or 5 * timeout_ms >= 6 * wait_ms
         ):
             continue
-        if setting is None and not pacemaker.whole:
+        if setting is None and not pacemaker.is_complete:
             continue
         state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
         if per_device:

@@ -49,10 +49,14 @@ def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     conf = corosync if isinstance(corosync, Corosync) else None
     policy = pacemaker.property("no-quorum-policy")
     ignored = policy is not None and (policy.value or "").lower() == "ignore"
-    if not pacemaker.whole or ignored or pacemaker.properties.depends("no-quorum-policy"):
+    if (
+        not pacemaker.is_complete
+        or ignored
+        or pacemaker.properties.depends_on_rule("no-quorum-policy")
+    ):
         return
     nodes = NodeNames(pacemaker, conf)
-    has_qdevice = conf is not None and conf.votes.counted and conf.votes.device
+    has_qdevice = conf is not None and conf.votes.uses_votequorum and conf.votes.device
     odd_count = len(nodes.members) >= 3 and len(nodes.members) % 2 == 1
     if not nodes.knows_all_nodes or not (odd_count or has_qdevice):
         return

@@ -46,7 +46,7 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
         return
     if (policy.value or "").lower() != "ignore":
         return
-    if pacemaker.whole and len(pacemaker.members) == 1:
+    if pacemaker.is_complete and len(pacemaker.members) == 1:
         return  # There is nothing to split.
     yield Finding(
         f"no protection against split-brain: {fencing_setting.name} is '{fencing_setting.value}' and no-quorum-policy is"

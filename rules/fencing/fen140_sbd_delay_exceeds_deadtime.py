@@ -68,7 +68,7 @@ USUAL_MSGWAIT = 30  # seconds
 def sbd_delay_exceeds_deadtime(
     pacemaker: Pacemaker, sbd: SbdFile | Unknown, disks: SbdDisks | Unknown
 ) -> Findings:
-    if isinstance(sbd, Unknown) or not pacemaker.whole or len(pacemaker.members) != 2:
+    if isinstance(sbd, Unknown) or not pacemaker.is_complete or len(pacemaker.members) != 2:
         return
     delay, startup = sbd.sbd.get("SBD_DELAY_START"), pacemaker.property("startup-fencing")
     if delay is None or not pacemaker.fencing or fencing.is_sbd_running(pacemaker) is False:

@@ -86,7 +86,7 @@ def neighbour_discovery_blocked(
         return  # FW001 reports that.
 
     def in_same_network(address: Literal, peer: Literal) -> bool:
-        local = interfaces.own(address)
+        local = interfaces.find_address(address)
         return local is not None and local.network.holds(peer)
 
     for blocked in find_blocked_discovery(crossing.rules, corosync, crossing.host, in_same_network):

@@ -131,7 +131,7 @@ def _ntp_requests(server: str, source_port: Ports, interfaces: Interfaces) -> li
             local.interface,
             service="NTP",
         )
-        for local in interfaces.near(peer)[:1] or interfaces.addresses
+        for local in interfaces.in_network_of(peer)[:1] or interfaces.addresses
         if local.literal.family == peer.family
         and not local.literal.loopback
         and not local.secondary

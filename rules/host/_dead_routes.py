@@ -32,7 +32,7 @@ def dead_routes(
         node = running.owner(route.peer_in_nodelist)
         if node and (
             stuck
-            or node.nodeid not in running.joined
+            or node.nodeid not in running.member_ids
             or (node.nodeid, route.link) in down
             # corosync 2 has marked this ring as faulty.
             or running.rings.get(route.link)

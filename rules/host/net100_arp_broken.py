@@ -82,7 +82,7 @@ def arp_broken(
     settings = Sysctls({}) if isinstance(sysctls, Unknown) else sysctls
     by_link = {route.link: route for route, _ in dead_routes(routes, running, knet, ring)}
     for link, route in by_link.items():
-        local = interfaces.own(parse(route.own))
+        local = interfaces.find_address(parse(route.own))
         # If the address is on another interface than the route uses, such as a dummy interface, ARP on the
         # interface with the address does not matter.
         if local is None or route.interface not in ("", local.interface):

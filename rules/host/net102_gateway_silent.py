@@ -71,7 +71,11 @@ def gateway_silent(
 ) -> Findings:
     for route, peer in dead_routes(routes, running, knet, ring):
         if route.gateway and route.is_next_hop_unresolved:
-            local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
+            local = (
+                None
+                if isinstance(interfaces, Unknown)
+                else interfaces.find_address(parse(route.own))
+            )
             yield Finding(
                 f"the route to {peer} uses the gateway {route.gateway}, which does not answer",
                 at=evidence(

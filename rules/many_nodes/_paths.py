@@ -94,7 +94,7 @@ def pings_by_pair(peers: Peers, link: int) -> dict[Pair, Ping]:
     owners = peers.owners(link)
     return {
         (peer, owners[ping.peer]): ping
-        for peer, sent in peers.each(Pings)
+        for peer, sent in peers.with_fact(Pings)
         for ping in sent.pings
         if ping.link == link and ping.peer in owners
     }
@@ -103,10 +103,10 @@ def pings_by_pair(peers: Peers, link: int) -> dict[Pair, Ping]:
 def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
     """Returns what the first node of each pair reports about its link to the second, if both run
     corosync."""
-    by_id = {running.local_nodeid: peer for peer, running in peers.each(RunningMap)}
+    by_id = {running.local_nodeid: peer for peer, running in peers.with_fact(RunningMap)}
     return {
         (peer, by_id[state.nodeid]): state
-        for peer, knet in peers.each(KnetLinks)
+        for peer, knet in peers.with_fact(KnetLinks)
         for state in knet.links
         if state.link == link and state.nodeid in by_id
     }
@@ -115,8 +115,8 @@ def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
 def separated_pairs(peers: Peers) -> list[Pair]:
     """Returns the pairs of nodes that both run corosync, but not in the same ring."""
     views = [
-        (peer, cmap.local_nodeid, cmap.joined)
-        for peer, cmap in peers.each(RunningMap)
+        (peer, cmap.local_nodeid, cmap.member_ids)
+        for peer, cmap in peers.with_fact(RunningMap)
         if cmap.local_nodeid
     ]
     return [
@@ -139,7 +139,7 @@ def logged_rejections(peers: Peers) -> dict[Peer, Symptom]:
     message."""
     return {
         peer: symptom
-        for peer, log in peers.each(Log)
+        for peer, log in peers.with_fact(Log)
         for symptom in log.symptoms
         if symptom.kind == "key-differs"
         and symptom.last is not None
@@ -159,7 +159,7 @@ def peers_without_ring(peers: Peers) -> list[Peer]:
     """Returns the nodes whose corosync keeps trying to form a ring."""
     return [
         peer
-        for peer, running in peers.each(RunningMap)
+        for peer, running in peers.with_fact(RunningMap)
         if isinstance(ring := peer.get(Ring), Ring)
         and (ring.firewall_suspected or ring.stuck(running))
     ]

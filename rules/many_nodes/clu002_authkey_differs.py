@@ -97,7 +97,7 @@ def authkey_differs(peers: Peers) -> Findings:
             )
             return
     encrypted = any(peer.corosync.crypto.on for peer in peers.members)
-    keys = [(peer, key.file) for peer, key in peers.each(Authkey)]
+    keys = [(peer, key.file) for peer, key in peers.with_fact(Authkey)]
     comparable = all(file.digest for _, file in keys)
     groups = group_by_value(
         (peer, (file.size, file.digest if comparable else "")) for peer, file in keys

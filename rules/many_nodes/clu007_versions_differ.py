@@ -60,7 +60,7 @@ DAEMONS = ("corosync", "pacemaker")
 )
 def versions_differ(peers: Peers) -> Findings:
     yield from peers.unchecked_without(Identity)
-    hosts = peers.each(Identity)
+    hosts = peers.with_fact(Identity)
     releases = {peer: _installed_releases(host) for peer, host in hosts}
     for name in dict.fromkeys(name for installed in releases.values() for name in installed):
         # A package that a node lacks is not reported: the node may have it under another name.

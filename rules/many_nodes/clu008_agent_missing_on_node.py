@@ -63,7 +63,7 @@ def agent_missing_on_node(peers: Peers) -> Findings:
     ]
     if services:
         yield from peers.unchecked_without(UnitFiles)
-    known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]
+    known = [(peer, files.states) for peer, files in peers.with_fact(UnitFiles) if files.states]
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer, _ in known}
     for resource in services:
         (unit,) = service_units(resource)

@@ -112,5 +112,9 @@ def _identifiers(peer: Peer) -> Iterator[tuple[str, str, Span]]:
         entries = (entry.text for node in peer.corosync.nodes for entry in node.addresses.values())
         for text in dict.fromkeys(entries):
             literal = parse(text)
-            if isinstance(literal, Literal) and interfaces.own(literal) is not None:
-                yield "address", text, peer.evidence("ip addr", str(interfaces.own(literal)))
+            if isinstance(literal, Literal) and interfaces.find_address(literal) is not None:
+                yield (
+                    "address",
+                    text,
+                    peer.evidence("ip addr", str(interfaces.find_address(literal))),
+                )

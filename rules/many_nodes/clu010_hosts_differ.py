@@ -95,7 +95,7 @@ def hosts_differ(peers: Peers) -> Findings:
     ]
     lookups = [
         (peer, {answer.name.lower(): answer for answer in names.answers})
-        for peer, names in peers.each(Names)
+        for peer, names in peers.with_fact(Names)
     ]
     for name in dict.fromkeys((*used, *node_names)):
         resolved = [

@@ -59,13 +59,13 @@ def service_config_differs(peers: Peers) -> Findings:
     # A file that lists all nodes has another digest on each, as each leaves out its own names. So equal files
     # get the digest of the first node that has them.
     first_digest: dict[tuple[str, str], str] = {}
-    for file in (file for _, configs in peers.each(ServiceConfigs) for file in configs.files):
+    for file in (file for _, configs in peers.with_fact(ServiceConfigs) for file in configs.files):
         first_digest.setdefault((file.path, file.plain or file.digest), file.digest)
     digests = {
         peer: {
             file.path: first_digest[file.path, file.plain or file.digest] for file in configs.files
         }
-        for peer, configs in peers.each(ServiceConfigs)
+        for peer, configs in peers.with_fact(ServiceConfigs)
     }
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in digests}
     reported: set[str] = set()

@@ -54,7 +54,7 @@ def cib_diverged(peers: Peers) -> Findings:
     # For each version, one node and its CIB for each different configuration.
     versions: dict[tuple[str, ...], dict[str, tuple[Peer, Element]]] = {}
     files: dict[int, tuple[Peer, PacemakerFile]] = {}
-    for peer, file in peers.each(PacemakerFile):
+    for peer, file in peers.with_fact(PacemakerFile):
         files.setdefault(id(file), (peer, file))  # Nodes with the same text share one fact.
     for peer, file in files.values():
         cib = file.cib

@@ -58,7 +58,7 @@ OPTIONAL_SERVICES = ("sbd", "corosync-qdevice")
 
 @rule("CLU020", severity=Severity.WARNING, layer="host", clues=Condition.NOT_STARTED_AT_BOOT)
 def boot_differs(peers: Peers) -> Findings:
-    known = peers.each(Services)
+    known = peers.with_fact(Services)
     differing: dict[tuple[ValueGroup, ...], list[str]] = {}
     for name in EFFECT_IF_NOT_STARTED:
         units = (services.get(name) for _, services in known)

@@ -59,7 +59,7 @@ FIX = guided("let all nodes follow the same time sources")
     clues=Condition.TIME_SERVICE_OFF | Condition.CLOCK_UNSYNCHRONISED | Condition.CLOCK_WRONG,
 )
 def clocks_differ(peers: Peers) -> Findings:
-    clocks = dict(peers.each(ClockOffset))
+    clocks = dict(peers.with_fact(ClockOffset))
     if len(clocks) < 2:
         return
     agreeing = {

@@ -127,7 +127,7 @@ def path_broken(peers: Peers) -> Findings:
 
 def _broken_pairs(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clue]:
     """Returns the pairs of nodes that cannot reach each other on a link, and the clue that shows it."""
-    pairs = list(combinations((peer for peer, _ in peers.each(RunningMap)), 2))
+    pairs = list(combinations((peer for peer, _ in peers.with_fact(RunningMap)), 2))
     states = knet_states(peers, link)
     if states:
         down = {pair for pair, state in states.items() if not state.connected}

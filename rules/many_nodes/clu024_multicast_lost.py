@@ -87,7 +87,7 @@ FIX = guided("enable an IGMP querier on the switch, or change to a unicast trans
     explains=Condition.PATH_BROKEN | Condition.MESSAGE_STUCK,
 )
 def multicast_lost(peers: Peers) -> Findings:
-    running = dict(peers.each(RunningMap))
+    running = dict(peers.with_fact(RunningMap))
     files = [peer.corosync for peer in running]
     if any(file.transport != "udp" or any(link.broadcast for link in file.links) for file in files):
         return
@@ -95,7 +95,7 @@ def multicast_lost(peers: Peers) -> Findings:
     # problem.
     if len({(cmap.group, cmap.port(0)) for cmap in running.values()}) > 1:
         return
-    packet_paths = dict(peers.each(PacketPaths))
+    packet_paths = dict(peers.with_fact(PacketPaths))
     # `strangers` are the packets from hosts outside the nodelist.
     if any(paths.strangers for paths in packet_paths.values()):
         return

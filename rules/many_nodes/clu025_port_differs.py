@@ -62,7 +62,7 @@ def port_differs(peers: Peers) -> Findings:
         key = f"totem.interface.{link}.mcastport"
         ports = {
             peer: parse_unsigned(running.keys.get(key)) or _default_port(peer, link)
-            for peer, running in peers.each(RunningMap)
+            for peer, running in peers.with_fact(RunningMap)
             if key in running.keys or link in running.links
         }
         groups = group_by_value(ports.items())

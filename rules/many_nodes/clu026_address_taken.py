@@ -81,7 +81,7 @@ def address_taken(peers: Peers) -> Findings:
     # Linux answers for its addresses on any of its interfaces.
     macs = {
         peer: {interface.mac for interface in interfaces.interfaces}
-        for peer, interfaces in peers.each(Interfaces)
+        for peer, interfaces in peers.with_fact(Interfaces)
     }
     for link in peers.links:
         entries = list(_learned_neighbours(peers, link))
@@ -115,7 +115,7 @@ def _learned_neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, R
         for member in peers.members
         if any(number == link and interface.mac for number, interface in member.interfaces())
     }
-    for peer, routes in peers.each(Routes):
+    for peer, routes in peers.with_fact(Routes):
         for route in routes.routes:
             learned = route.mac and not route.gateway and route.neighbour != "PERMANENT"
             if route.link == link and learned and owners.get(route.peer) in wired:

@@ -61,7 +61,7 @@ from ._sides import node_things
     explains=Condition.PATH_BROKEN,
 )
 def path_unreliable(peers: Peers) -> Findings:
-    running = dict(peers.each(RunningMap))
+    running = dict(peers.with_fact(RunningMap))
     links_by_defect = {
         "keeps going down": {peer: _flapping_links(peer, cmap) for peer, cmap in running.items()},
         "is slow": {peer: _slow_links_of(peer, cmap) for peer, cmap in running.items()},

@@ -55,7 +55,9 @@ from ._sides import node_things
 
 @rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)
 def floating_address_taken(peers: Peers) -> Findings:
-    if peers.configuration is None or any(identity.cloud for _, identity in peers.each(Identity)):
+    if peers.configuration is None or any(
+        identity.cloud for _, identity in peers.with_fact(Identity)
+    ):
         return
     floating = {
         str(vip.literal): vip.resource.id
@@ -66,7 +68,7 @@ def floating_address_taken(peers: Peers) -> Findings:
     # nodes.
     cluster_macs = {
         interface.mac
-        for _, interfaces in peers.each(Interfaces)
+        for _, interfaces in peers.with_fact(Interfaces)
         for interface in interfaces.interfaces
     }
     for peer in peers.members if floating else ():

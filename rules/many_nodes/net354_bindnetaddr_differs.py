@@ -70,7 +70,7 @@ from ._sides import format_groups, group_by_value, group_locations, minority_nod
 
 @rule("NET354", severity=Severity.WARNING, clues=Condition.BAD_BINDNETADDR)
 def bindnetaddr_differs(peers: Peers) -> Findings:
-    by_peer = dict(peers.each(Interfaces))
+    by_peer = dict(peers.with_fact(Interfaces))
     for link in sorted({number for peer in by_peer for number in peer.corosync.interfaces}):
         networks: dict[Peer, str] = {}
         spans: dict[Peer, Span] = {}

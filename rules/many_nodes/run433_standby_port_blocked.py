@@ -59,10 +59,10 @@ def standby_port_blocked(peers: Peers) -> Findings:
     _, configuration = peers.configuration
     if any(is_agent(resource, "ocf:heartbeat:portblock") for resource in configuration.services):
         return
-    for active, running in peers.each(RunningServices):
+    for active, running in peers.with_fact(RunningServices):
         # RUN432 reports a port that is closed where the service runs.
         closed_there = _closed_ports(running, active) if running.services else {}
-        for standby, _ in peers.each(Firewall) if running.services else ():
+        for standby, _ in peers.with_fact(Firewall) if running.services else ():
             is_banned = make_exclusion_test(configuration, standby.names)
             for name, closed in (
                 {} if standby is active else _closed_ports(running, standby).items()

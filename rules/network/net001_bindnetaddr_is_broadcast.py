@@ -71,7 +71,7 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
             continue
         unused = corosync.target.since("3.0") and is_bindnetaddr_overridden(corosync, number)
         # If no interface is in that network, the interfaces say nothing about its mask.
-        if isinstance(interfaces, Interfaces) and interfaces.near(bind):
+        if isinstance(interfaces, Interfaces) and interfaces.in_network_of(bind):
             local = interfaces.broadcast_of(bind)
             subnet, remark = (local.network, f" ({local.interface})") if local else (None, "")
             fix = (
@@ -116,8 +116,10 @@ def _network_address_fix(
         return Fix("remove bindnetaddr", remove_keys(corosync, entry.path))
     # If the same addresses match in the same order, corosync chooses the same one after the change.
     broadcast = subnet.broadcast
-    same = broadcast is not None and interfaces.near(broadcast) == interfaces.near(subnet.first)
-    same = same and interfaces.own(subnet.first) is None
+    same = broadcast is not None and interfaces.in_network_of(
+        broadcast
+    ) == interfaces.in_network_of(subnet.first)
+    same = same and interfaces.find_address(subnet.first) is None
     return Fix(
         f"change to {subnet.first}, the network address",
         (set_value(entry.pair, str(subnet.first)),),

@@ -115,7 +115,7 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder) -> Findings:
         local_addresses = [
             str(address)
             for address in host.interfaces.addresses
-            if host.interfaces.own(address.literal)
+            if host.interfaces.find_address(address.literal)
         ]
         addresses = (
             f", or one of its addresses: {', '.join(local_addresses[:3])}"
@@ -137,7 +137,7 @@ def _has_local_address(corosync: Corosync, interfaces: Interfaces) -> bool:
     entries = [node.keys[key] for node in corosync.nodes for key in keys if key in node.keys]
     is_version_2 = corosync.target.before("3.0")
     return any(
-        interfaces.own(parse(entry.text))
+        interfaces.find_address(parse(entry.text))
         and (not is_version_2 or corosync.can_use_address(entry.text))
         for entry in entries
     )
@@ -150,12 +150,12 @@ def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Fin
     local_addresses = [
         str(address)
         for address in interfaces.addresses
-        if interfaces.own(address.literal) and not address.literal.link_local
+        if interfaces.find_address(address.literal) and not address.literal.link_local
     ]
     if not local_addresses or not parsed or interfaces.bindnetaddr_entries(corosync) != {}:
         return None  # corosync 2 may still find itself by a bindnetaddr.
     if any(
-        not isinstance(address, Literal) or address.loopback or interfaces.own(address)
+        not isinstance(address, Literal) or address.loopback or interfaces.find_address(address)
         for address in parsed
     ):
         return None  # A name may be this host's; NET003 reports loopback addresses.

@@ -76,7 +76,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
         bind = parse(entry.text) if entry else None
         if entry is None or not isinstance(bind, Literal) or bind.unspecified:
             continue
-        same_network = interfaces.near(bind) if isinstance(interfaces, Interfaces) else []
+        same_network = interfaces.in_network_of(bind) if isinstance(interfaces, Interfaces) else []
         if (
             known
             and bound

@@ -68,7 +68,7 @@ def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Finding
         bind = parse(entry.text)
         if not isinstance(bind, Literal) or bind.family not in corosync.families:
             continue
-        same_network = interfaces.near(bind)
+        same_network = interfaces.in_network_of(bind)
         if len(same_network) > 1 and all(local.literal != bind for local in same_network):
             shown = ", ".join(map(str, same_network[:3])) + (", …" if len(same_network) > 3 else "")
             yield Finding(

@@ -166,7 +166,9 @@ def _address_in_same_network(
     if resolved in addresses:
         return None
     networks = [
-        local.network for local in interfaces.near(resolved) if local.length < BITS[resolved.family]
+        local.network
+        for local in interfaces.in_network_of(resolved)
+        if local.length < BITS[resolved.family]
     ]
     return next(
         (address for address in addresses if any(network.holds(address) for network in networks)),

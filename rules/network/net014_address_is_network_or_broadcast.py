@@ -72,7 +72,11 @@ def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) 
     for node in corosync.nodes:
         for entry in node.addresses.values():
             literal = parse(entry.text)
-            if not isinstance(literal, Literal) or interfaces.own(literal) or literal.family == 6:
+            if (
+                not isinstance(literal, Literal)
+                or interfaces.find_address(literal)
+                or literal.family == 6
+            ):
                 continue
             network = interfaces.connected(literal)
             if network is None or network.broadcast is None or literal.loopback:

@@ -83,7 +83,7 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
         own_addresses = [
             (member.entry, local)
             for member in link.members
-            if (local := interfaces.own(member.address))
+            if (local := interfaces.find_address(member.address))
         ]
         # The first own address gives the link's network. With a host mask (/31 or /32; /127 or /128 for
         # IPv6), which some clouds assign, every other address is behind a router anyway.

@@ -63,7 +63,7 @@ def dhcp_on_cluster_link(
     reserved = isinstance(identity, Identity) and identity.virtualization in CLOUDS
     for node in corosync.nodes:
         for entry in node.addresses.values():
-            local = interfaces.own(parse(entry.text))
+            local = interfaces.find_address(parse(entry.text))
             # A dynamic IPv6 address often comes from router advertisements (SLAAC), not from DHCP.
             if local is not None and local.dynamic and local.literal.family == 4:
                 yield Finding(

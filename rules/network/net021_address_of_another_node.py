@@ -69,14 +69,15 @@ def address_of_another_node(
     }
     matched_by_name = corosync.target.since("3.0") and host.by_name(corosync) is own_node
     if not matched_by_name and not all(
-        isinstance(address, Literal) and interfaces.own(address) for address in own_addresses
+        isinstance(address, Literal) and interfaces.find_address(address)
+        for address in own_addresses
     ):
         # The node was matched by one address only, so this host may really be the other node.
         return
     for node in corosync.nodes:
         for link, entry in node.addresses.items() if node is not own_node else ():
             literal = parse(entry.text)
-            local = interfaces.own(literal)
+            local = interfaces.find_address(literal)
             if local is None or literal in own_addresses:
                 continue  # COR010 reports two nodes with the same address.
             yield Finding(

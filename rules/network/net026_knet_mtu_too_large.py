@@ -68,7 +68,9 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
     if len(nodes) != 1:
         return
     by_name = {interface.name: interface for interface in interfaces.interfaces}
-    addresses = (interfaces.own(parse(address.text)) for address in nodes[0].addresses.values())
+    addresses = (
+        interfaces.find_address(parse(address.text)) for address in nodes[0].addresses.values()
+    )
     used = [
         by_name[local.interface]
         for local in addresses

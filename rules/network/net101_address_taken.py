@@ -61,7 +61,7 @@ from hadoctor.thing import links
 def address_taken(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for node in corosync.nodes:
         for link, entry in node.addresses.items():
-            local = interfaces.own(parse(entry.text))
+            local = interfaces.find_address(parse(entry.text))
             if local is not None and local.duplicate:
                 yield Finding(
                     f"another host has the address {local.literal} of this node",

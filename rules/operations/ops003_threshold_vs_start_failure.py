@@ -47,7 +47,7 @@ PROPERTY = "start-failure-is-fatal"
 @rule("OPS003", severity=Severity.INFO)
 def threshold_vs_start_failure(pacemaker: EachResource) -> Findings:
     setting = pacemaker.property(PROPERTY)
-    if pacemaker.properties.depends(PROPERTY) or (
+    if pacemaker.properties.depends_on_rule(PROPERTY) or (
         setting is None and not is_complete_configuration(pacemaker)
     ):
         return

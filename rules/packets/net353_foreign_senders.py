@@ -74,7 +74,7 @@ def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknow
     ]
     if hosts := sorted({*joined, *(flow.source for flow in flows)}):
         stuck = isinstance(ring, Ring) and (ring.firewall_suspected or ring.stuck(running))
-        is_disrupted = bool(joined) or stuck or not running.joined >= ids - {0}
+        is_disrupted = bool(joined) or stuck or not running.member_ids >= ids - {0}
         yield Finding(
             f"another cluster uses the multicast address {running.group}: {listed(hosts)}",
             evidence(

@@ -52,7 +52,7 @@ from hadoctor.thing import option
 )
 def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
-    if not votes.counted or votes.two_node or votes.device or votes.auto_tie_breaker:
+    if not votes.uses_votequorum or votes.two_node or votes.device or votes.auto_tie_breaker:
         return
     if two_node is None and not corosync.absent("quorum.two_node"):
         return

@@ -47,7 +47,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
     size = votes.nodes or votes.expected_votes
     # With a quorum device or a tie breaker, two_node has no effect. QUO003 and QUO007 report that.
-    if not votes.counted or not votes.two_node_in_force or votes.device or size in (0, 2):
+    if not votes.uses_votequorum or not votes.two_node_in_force or votes.device or size in (0, 2):
         return
     if two_node and votes.nodes == 1:
         yield Finding(

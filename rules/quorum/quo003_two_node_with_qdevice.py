@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, rule
 def two_node_with_qdevice(corosync: Corosync) -> Findings:
     votes = corosync.votes
     two_node, model = corosync.entry("quorum.two_node"), corosync.entry("quorum.device.model")
-    if votes.counted and votes.two_node and votes.device and two_node and model:
+    if votes.uses_votequorum and votes.two_node and votes.device and two_node and model:
         yield Finding(
             f"two_node cannot be combined with a quorum device (model {model.text})",
             at=two_node.span,

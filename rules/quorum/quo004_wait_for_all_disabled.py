@@ -51,7 +51,7 @@ def wait_for_all_disabled(corosync: Corosync) -> Findings:
         corosync.entry("quorum.two_node"),
         corosync.entry("quorum.wait_for_all"),
     )
-    if not votes.counted or not votes.two_node_in_force or votes.device:
+    if not votes.uses_votequorum or not votes.two_node_in_force or votes.device:
         return
     if two_node and wait_for_all and not votes.wait_for_all:
         edits = remove_keys(corosync, "quorum.wait_for_all")

@@ -48,7 +48,12 @@ from hadoctor.rule import Findings, rule
 def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
     votes = corosync.votes
     two_node, breaker = corosync.entry("quorum.two_node"), corosync.entry("quorum.auto_tie_breaker")
-    if not votes.counted or not votes.two_node or not votes.auto_tie_breaker or votes.device:
+    if (
+        not votes.uses_votequorum
+        or not votes.two_node
+        or not votes.auto_tie_breaker
+        or votes.device
+    ):
         return
     if two_node and breaker:
         has_two_nodes = votes.nodes == 2

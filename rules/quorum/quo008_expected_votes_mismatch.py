@@ -45,7 +45,11 @@ from hadoctor.rule import Condition, Findings, rule
 @rule("QUO008", severity=Severity.ERROR, causes=Condition.NO_QUORUM)
 def expected_votes_mismatch(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
-    if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
+    if (
+        not votes.uses_votequorum
+        or not votes.nodes
+        or not corosync.absent("nodelist.node.quorum_votes")
+    ):
         return
     # With expected_votes_tracking, corosync uses a number that it has stored on disk, which is unknown
     # here. QUO022 reports a quorum device that leaves the nodes too few votes.

@@ -42,7 +42,11 @@ from hadoctor.rule import Findings, rule
 @rule("QUO009", severity=Severity.INFO)
 def expected_votes_redundant(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
-    if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
+    if (
+        not votes.uses_votequorum
+        or not votes.nodes
+        or not corosync.absent("nodelist.node.quorum_votes")
+    ):
         return
     # If a quorum device has no votes configured, expected_votes is not redundant: without it, corosync
     # would calculate votes for the device.

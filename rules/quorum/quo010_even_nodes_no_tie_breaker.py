@@ -46,7 +46,7 @@ def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
     votes = corosync.votes
     # If one of these keys is set, other rules check it.
     remedies = ("auto_tie_breaker", "two_node", "device.model")
-    if not votes.counted or any(corosync.entry(f"quorum.{key}") for key in remedies):
+    if not votes.uses_votequorum or any(corosync.entry(f"quorum.{key}") for key in remedies):
         return
     if not all(corosync.absent(f"quorum.{key}") for key in remedies):
         return

@@ -56,7 +56,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
     votes = corosync.votes
     breaker = corosync.entry("quorum.auto_tie_breaker")
     breaker_node = corosync.entry("quorum.auto_tie_breaker_node")
-    if not votes.counted:
+    if not votes.uses_votequorum:
         return
     if breaker and breaker.value and votes.tie_breaker_dropped:
         lms = corosync.entry("quorum.last_man_standing") if votes.last_man_standing else None

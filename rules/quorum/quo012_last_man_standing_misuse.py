@@ -49,7 +49,7 @@ from hadoctor.rule import Findings, rule
 def last_man_standing_misuse(corosync: Corosync) -> Findings:
     votes, lms = corosync.votes, corosync.entry("quorum.last_man_standing")
     window = corosync.entry("quorum.last_man_standing_window")
-    if not votes.counted or votes.device:
+    if not votes.uses_votequorum or votes.device:
         return
     if window and not votes.last_man_standing:
         if lms or corosync.absent("quorum.last_man_standing"):

@@ -66,7 +66,7 @@ INCOMPATIBLE_OPTIONS = {
 @rule("QUO013", severity=Severity.ERROR)
 def qdevice_incompatible_option(corosync: Corosync) -> Findings:
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
-    if not votes.counted or not votes.device or model is None:
+    if not votes.uses_votequorum or not votes.device or model is None:
         return
     enabled = {
         "last_man_standing": votes.last_man_standing,

@@ -70,7 +70,7 @@ CASE_INSENSITIVE = ("tls", "mode", "keep_active_partition_tie_breaker")
 def qdevice_net_incomplete(corosync: Corosync) -> Findings:
     model = corosync.entry("quorum.device.model")
     sections = corosync.sections("quorum.device")
-    if not corosync.votes.counted or not sections:
+    if not corosync.votes.uses_votequorum or not sections:
         return
     if not corosync.votes.device:
         if model or corosync.absent("quorum.device.model"):

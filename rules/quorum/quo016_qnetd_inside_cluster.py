@@ -60,7 +60,7 @@ MOVE_SERVER_FIX = guided("run corosync-qnetd on a host outside the cluster")
 @rule("QUO016", severity=Severity.ERROR)
 def qnetd_inside_cluster(corosync: Corosync) -> Findings:
     host = corosync.entry("quorum.device.net.host")
-    if not corosync.votes.counted or corosync.votes.device != "net" or host is None:
+    if not corosync.votes.uses_votequorum or corosync.votes.device != "net" or host is None:
         return
     server = address.parse(host.text)
     local = host.text.lower() in ("localhost", "localhost.localdomain")

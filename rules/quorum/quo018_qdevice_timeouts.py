@@ -80,7 +80,7 @@ HEURISTICS = "quorum.device.heuristics"
 
 @rule("QUO018", severity=Severity.WARNING)
 def qdevice_timeouts(corosync: Corosync) -> Findings:
-    if not corosync.votes.counted or corosync.votes.device != "net":
+    if not corosync.votes.uses_votequorum or corosync.votes.device != "net":
         return
     sync_entry = corosync.entry("quorum.device.sync_timeout")
     sync_timeout = corosync.number("quorum.device.sync_timeout")

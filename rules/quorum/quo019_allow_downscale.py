@@ -46,7 +46,7 @@ from hadoctor.rule import Findings, rule
 def allow_downscale(corosync: Corosync) -> Findings:
     votes = corosync.votes
     # With a quorum device, corosync does not start at all. QUO013 reports that.
-    if not votes.counted or (votes.device and votes.allow_downscale):
+    if not votes.uses_votequorum or (votes.device and votes.allow_downscale):
         return
     for key, why in (
         ("allow_downscale", "its manual page calls it incomplete and unsupported"),

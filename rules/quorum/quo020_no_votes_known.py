@@ -61,7 +61,12 @@ from hadoctor.rule import Findings, rule
 @rule("QUO020", severity=Severity.ERROR)
 def no_votes_known(corosync: Corosync) -> Findings:
     votes = corosync.votes
-    if corosync.target.since("3.0") or not votes.counted or votes.nodes or votes.expected_votes:
+    if (
+        corosync.target.since("3.0")
+        or not votes.uses_votequorum
+        or votes.nodes
+        or votes.expected_votes
+    ):
         return
     provider = corosync.entry("quorum.provider")
     if provider and not corosync.sections("nodelist") and corosync.absent("quorum.expected_votes"):

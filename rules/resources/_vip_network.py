@@ -29,7 +29,7 @@ def find_vip_fault(
     unknown."""
     literal, nic = vip.literal, setting_text(vip.nic).partition(":")[0]
     # If this node already has the address, there is evidently an interface for it.
-    if literal is None or literal.loopback or interfaces.own(literal) is not None:
+    if literal is None or literal.loopback or interfaces.find_address(literal) is not None:
         return None
     # Maps each name of an interface, including its alternative names, to its main name.
     names: dict[str, str] = {}

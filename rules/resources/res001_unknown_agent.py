@@ -65,7 +65,7 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         # None means that it is unknown whether the agent is installed.
         is_installed = None
         # The agent of a bundled resource is in the container.
-        if isinstance(installed, InstalledAgents) and resource.top.kind != "bundle":
+        if isinstance(installed, InstalledAgents) and resource.outermost.kind != "bundle":
             is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
         metadata = agent_metadata(resource)
         is_copy = metadata is not None and metadata.is_presumed_copy

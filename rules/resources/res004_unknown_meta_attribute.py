@@ -86,7 +86,7 @@ def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
     for resource in pacemaker.resources.values():
         own_setting, top = (
             resource.own_meta.get(TOP_LEVEL_ONLY) if resource.parent else None,
-            resource.top,
+            resource.outermost,
         )
         if (
             own_setting is None

@@ -62,7 +62,7 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         for service in pacemaker.services
         if is_address(service)
         and service.clone is None
-        and service.top.id not in tied
+        and service.outermost.id not in tied
         and all(is_address(other) for other in sibling_primitives(service))
         and not is_passive(service)
         and not FloatingAddress(service).is_lvs_real_server

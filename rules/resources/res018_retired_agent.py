@@ -88,7 +88,7 @@ def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
     used = [
         (primitive.agent.name, primitive)
         for primitive in pacemaker.primitives
-        if primitive.agent and primitive.top.kind != "bundle"
+        if primitive.agent and primitive.outermost.kind != "bundle"
     ]
     for name in dict(used):
         successor = removed.replacement_for(name)

@@ -42,7 +42,7 @@ from typing import NamedTuple
 
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
-from hadoctor.facts.reasons import Question, Reasons
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
@@ -116,7 +116,7 @@ def left_stopped_or_unmanaged(
         other_reasons = (
             f"; '{resource.id}' would not start without that either: {reason.words}"
             for resource in (affected if state is STOPPED else ())
-            for reason in reasons.of(Question(resource.id)).reasons
+            for reason in reasons.of(WhyDownQuestion(resource.id)).reasons
             if "target-role" not in reason.element_ids
         )
         why += next(other_reasons, "")
@@ -164,7 +164,11 @@ def _find_switches(
     seen: set[int] = set()
     for settings, resource in meta_sets:
         for setting in settings:
-            state = None if settings.depends(setting.name) else _resulting_state(setting, resource)
+            state = (
+                None
+                if settings.depends_on_rule(setting.name)
+                else _resulting_state(setting, resource)
+            )
             if state is None or id(setting.pair) in seen:
                 continue
             members = list(resource.walk()) if resource else non_fencing
@@ -211,7 +215,7 @@ def _is_drbd_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
 def _promoted_primaries(pacemaker: Pacemaker) -> set[Resource]:
     """Returns the resources whose promoted instance another resource is colocated with."""
     return {
-        tie.leader.top
+        tie.leader.outermost
         for tie in pacemaker.cached(colocation_pairs)
         if is_promoted(tie.as_leader.role)
     }

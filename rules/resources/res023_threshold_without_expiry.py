@@ -50,7 +50,7 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
         for threshold in thresholds(pacemaker)
         # A fragment may lack the rsc_defaults, which can set failure-timeout. So it is only checked if the
         # threshold itself is in rsc_defaults.
-        if pacemaker.whole or threshold.setting in tuple(pacemaker.rsc_defaults)
+        if pacemaker.is_complete or threshold.setting in tuple(pacemaker.rsc_defaults)
         if (
             affected := [
                 resource

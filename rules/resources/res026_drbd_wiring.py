@@ -67,7 +67,7 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
         if not is_agent(service, "ocf:linbit:drbd"):
             continue
         clone = service.clone
-        if service.promotable is False and (clone is not None or pacemaker.whole):
+        if service.promotable is False and (clone is not None or pacemaker.is_complete):
             yield _drbd_finding(
                 service if clone is None else clone,
                 None if clone is None else clone.own_meta.get("promotable"),
@@ -97,7 +97,7 @@ def _check_clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Itera
     if (
         promoted_max is not None
         and count == 2
-        and pacemaker.whole
+        and pacemaker.is_complete
         and not _supports_dual_primary(pacemaker)
     ):
         yield _drbd_finding(

@@ -45,7 +45,7 @@ STICKINESS = "resource-stickiness"
 
 @rule("RES027", severity=Severity.INFO)
 def stickiness_unset(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole or len(pacemaker.nodes) == 1:
+    if not pacemaker.is_complete or len(pacemaker.nodes) == 1:
         return
     movable = [service for service in pacemaker.services if service.clone is None]
     # An upgrade moves the old property to rsc_defaults.

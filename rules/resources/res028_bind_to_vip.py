@@ -110,7 +110,9 @@ def bind_to_vip(
         for vip in floating_addresses(pacemaker):
             if vip.literal != literal or vip.is_lvs_real_server or vip.resource.clone is not None:
                 continue
-            has_address = isinstance(interfaces, Unknown) or interfaces.own(literal) is not None
+            has_address = (
+                isinstance(interfaces, Unknown) or interfaces.find_address(literal) is not None
+            )
             for why, at in _start_reasons(pacemaker, vip.resource, bind, unit_files):
                 yield Finding(
                     f"{bind.program} binds {bind.address} ('{vip.resource.id}') but can start without"
@@ -141,7 +143,10 @@ def _start_reasons(
         if service.clone is not None:
             yield f"'{service.clone.id}' runs on several nodes", service.id_at
         elif _is_earlier_in_group(service, vip):
-            yield f"'{service.id}' is before '{vip.id}' in group '{service.top.id}'", service.id_at
+            yield (
+                f"'{service.id}' is before '{vip.id}' in group '{service.outermost.id}'",
+                service.id_at,
+            )
         else:
             order = _order_before_vip(pacemaker, service, vip)
             if order is not None:

@@ -87,7 +87,7 @@ SYSCTL = "net.ipv4.conf.all.promote_secondaries"
 def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacemaker) -> Findings:
     vips = {vip.literal: vip for vip in floating_addresses(pacemaker) if vip.literal is not None}
     for vip in vips.values():
-        primary = interfaces.own(vip.literal)
+        primary = interfaces.find_address(vip.literal)
         if primary is None or primary.secondary or sysctls.promotes(primary.interface) is not False:
             continue
         secondaries = [

@@ -46,12 +46,12 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
     finding = Finding(
         # The message of a resource or fencing target gets no count, which would mislead: several nodes log
         # the same failure, and the scheduler repeats it.
-        meaning.says + ("" if resource or target else _describe_repeats(complaint)),
+        meaning.sentence + ("" if resource or target else _describe_repeats(complaint)),
         at=quote_complaint(complaint),
         notes=tuple(_last_messages(resource, meaning, log)),
         why=f"'{resource}' has started again since" if recovered else "",
         severity=Severity.ERROR if meaning.causes and not recovered else Severity.WARNING,
-        fix=guided(meaning.do),
+        fix=guided(meaning.next_step),
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
         layer=next((layer for mask, layer in LAYERS if mask & conditions), "corosync"),
         causes=meaning.causes,

@@ -130,7 +130,11 @@ class ResourceTrouble(NamedTuple):
         cleanup = sh("crm_resource --cleanup --resource={}", self.instances.id)
         explanation = self._explanation
         cause = (
-            explanation.says if explanation else explain_exit_code(failures[0]) if failures else ""
+            explanation.sentence
+            if explanation
+            else explain_exit_code(failures[0])
+            if failures
+            else ""
         )
         explains_stop = not self.instances.nodes and (
             explanation or any(map(lacks_agent, failures))
@@ -179,7 +183,7 @@ class ResourceTrouble(NamedTuple):
         """Returns what to do before the cleanup."""
         name = self.instances.first.agent or self.agent
         agent = name.split(":")
-        usual = explanation.do if (explanation := self._explanation) else ""
+        usual = explanation.next_step if (explanation := self._explanation) else ""
         for failure in (failure for failure in self.failures if failure.by_service):
             return correction_of(failure.logged[0], failure.ending, failure.node, usual)
         if usual:
@@ -230,7 +234,7 @@ def unfenceable_nodes(cluster: ClusterState) -> dict[str, str]:
     lost = [node.name for node in cluster.nodes if node.unclean]
     if not (cluster.unshown and cluster.quorate and lost):
         return {}
-    sure = cluster.sure
+    sure = cluster.online_names
     devices = [device for device in by_resource(cluster) if device.is_fencing]
     working = {
         device.id
@@ -315,7 +319,7 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     may_start = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker also counts a resource as active on a node where its agent could not check it. Such nodes do
     # not show that it runs twice.
-    known_nodes = cluster.sure - {
+    known_nodes = cluster.online_names - {
         failure.node
         for failure in resource.failures
         if effective_exit_code(failure) in INCONCLUSIVE_CODES
@@ -338,7 +342,7 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     if any(instance.failed and not instance.ignored for instance in resource.instances):
         return TroubleKind.FAILED
     if (
-        resource.wanted
+        resource.should_run
         and may_start
         and not resource.nodes
         and (resource.banned or resource.failures)
@@ -364,4 +368,7 @@ def _is_active_twice(instance: ResourceState, known_nodes: frozenset[str]) -> bo
     `known_nodes` are the nodes whose state the cluster knows. Several nodes may use a fence device."""
     moving = instance.role.lower() == "migrating"
     fencing = instance.agent.startswith("stonith:")
-    return not (instance.copied or fencing or moving) and len(known_nodes & set(instance.nodes)) > 1
+    return (
+        not (instance.is_clone_instance or fencing or moving)
+        and len(known_nodes & set(instance.nodes)) > 1
+    )

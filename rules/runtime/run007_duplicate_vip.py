@@ -92,7 +92,7 @@ def duplicate_vip(
     by_id = {instances.id: instances for instances in by_resource(cluster)}
     for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
-        local = interfaces.own(vip.literal)
+        local = interfaces.find_address(vip.literal)
         if not (own_name and local and instances) or vip.is_lvs_real_server or vip.resource.clone:
             continue
         is_reliable = (
@@ -104,7 +104,7 @@ def duplicate_vip(
             or instances.first.role.lower() not in STEADY_ROLES
         ):
             continue
-        if not cluster.sure.issuperset(instances.nodes):
+        if not cluster.online_names.issuperset(instances.nodes):
             continue
         where = f"on {', '.join(instances.nodes)}" if instances.nodes else "on no node"
         remove = sh("ip addr del {}/{} dev {}", str(local.literal), local.length, local.interface)

@@ -86,11 +86,11 @@ def runs_with_dead_address(
             }
     for link, text in member.addresses.items():
         literal = parse(text)
-        if not isinstance(literal, Literal) or interfaces.own(literal):
+        if not isinstance(literal, Literal) or interfaces.find_address(literal):
             continue
-        if not knet and not literal.loopback and interfaces.near(literal):
+        if not knet and not literal.loopback and interfaces.in_network_of(literal):
             continue  # It uses the address of the host in that network.
-        current = interfaces.own(configured.get(link))
+        current = interfaces.find_address(configured.get(link))
         yield Finding(
             f"corosync uses the address {text} on link {link}, "
             + ("a loopback address" if literal.loopback else "which no interface of this host has"),

@@ -50,7 +50,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
     for operation in cluster.operations if cluster.at_work else ():
         # The operations of a lost node stay pending until it is fenced.
-        if operation.seconds > LONG_SECONDS and operation.node in cluster.sure:
+        if operation.seconds > LONG_SECONDS and operation.node in cluster.online_names:
             name = without_instance_number(operation.resource)
             step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"

@@ -51,7 +51,7 @@ from hadoctor.thing import resources
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
     own_name = cluster.name_of(running.local_node.nodeid) if running.local_node else None
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:
+    if own_name not in cluster.online_names or cluster.maintenance or cluster.at_work:
         return
     expected = {_unit_of(resource) for resource in cluster.resources if own_name in resource.nodes}
     for resource in cluster.resources:
@@ -59,9 +59,14 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
         elsewhere = (
             resource.role == "Started"
             and resource.managed
-            and cluster.sure.intersection(resource.nodes)
+            and cluster.online_names.intersection(resource.nodes)
         )
-        if elsewhere and not resource.copied and unit in units.active and unit not in expected:
+        if (
+            elsewhere
+            and not resource.is_clone_instance
+            and unit in units.active
+            and unit not in expected
+        ):
             step = sh("if nothing here needs it: systemctl stop -- {}", unit)
             yield Finding(
                 f"{unit} is active on this node, but the cluster runs '{resource.id}' on {resource.nodes[0]}",

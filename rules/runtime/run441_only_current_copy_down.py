@@ -72,7 +72,7 @@ def only_current_copy_down(
     replications: Replications, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
     # Without quorum, the primary may be running in another partition.
-    wanted = (one for one in by_resource(cluster) if one.wanted and cluster.quorate)
+    wanted = (one for one in by_resource(cluster) if one.should_run and cluster.quorate)
     # `at_work` means that Pacemaker is still starting or stopping resources.
     for instances in () if cluster.at_work else wanted:
         replication = replications.by_id.get(instances.id)
@@ -87,7 +87,9 @@ def only_current_copy_down(
         steps = sh("crm_resource --cleanup --resource={} --node={}", name, newest)
         if lock := resource and pgsql_lock(resource):
             steps = sh("{} && {}", sh("rm -f -- {}", lock), steps)
-        first = "correct what stopped it" if newest in cluster.sure else "bring the node back"
+        first = (
+            "correct what stopped it" if newest in cluster.online_names else "bring the node back"
+        )
         yield Finding(
             f"nothing is promoted: the only current copy of '{name}' is on {newest}, where it does not run",
             evidence(latest[0].report.source, latest[0].report.line),

@@ -43,6 +43,7 @@ from hadoctor.thing import resources
 SEVERITIES = {OutageCause.OTHER: Severity.WARNING, OutageCause.INTENDED: Severity.INFO}
 
 
+# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule(
     "RUN442", severity=Severity.WARNING, since="0.3", layer="resources", when=When.STATE, noted=True
 )

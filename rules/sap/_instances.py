@@ -53,4 +53,8 @@ def ties_between(
     ties: tuple[ConstraintPair, ...], first: Resource, second: Resource
 ) -> list[ConstraintPair]:
     """Returns the constraint pairs that tie two resources or their groups together, in either direction."""
-    return [tie for tie in ties if {tie.follower.top, tie.leader.top} == {first.top, second.top}]
+    return [
+        tie
+        for tie in ties
+        if {tie.follower.outermost, tie.leader.outermost} == {first.outermost, second.outermost}
+    ]

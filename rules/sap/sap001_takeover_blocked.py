@@ -67,7 +67,7 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
     by_database: dict[Resource, list[tuple[int, ConstraintPair]]] = {}
     for tie in pacemaker.cached(colocation_pairs):
         if tie.score > 0 and is_promoted(tie.as_leader.role) and _has_influence(tie):
-            by_database.setdefault(tie.leader.top, []).append(
+            by_database.setdefault(tie.leader.outermost, []).append(
                 (_promotion_bonus(pacemaker, tie), tie)
             )
     for database in pacemaker.services:
@@ -79,7 +79,7 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
         )
         if not is_agent(database, *HANA_AGENTS) or not prefers_takeover:
             continue
-        bonuses = by_database.get(database.top, [])
+        bonuses = by_database.get(database.outermost, [])
         # The agent SAPHana is only for scale-up. With other agents, two or three nodes count as scale-up.
         scale_up = is_agent(database, "ocf:suse:SAPHana") or len(pacemaker.nodes) in (2, 3)
         if sum(bonus for bonus, _ in bonuses) >= (

@@ -61,7 +61,7 @@ def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
             helper = helpers.get(sid) or next(unmatched, None)
             if helper is not None:
                 yield from _compare_ids(database, helper)
-            elif agent == TOPOLOGY and pacemaker.whole:
+            elif agent == TOPOLOGY and pacemaker.is_complete:
                 message = f"'{database.id}' has no SAPHanaTopology resource with the same SID"
                 yield Finding(message, database.id_at, why=WHY)
     for database in databases.values():

@@ -54,16 +54,18 @@ WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
 def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
         pair_text = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
-        colocation_fix = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
+        colocation_fix = fix(
+            f"colocate '{ers.outermost.id}' with '{ascs.outermost.id}' with the score -5000"
+        )
         ties = ties_between(pacemaker.cached(colocation_pairs), ascs, ers)
-        if ascs.top is ers.top:
+        if ascs.outermost is ers.outermost:
             yield Finding(
                 f"{pair_text} are in the same group",
-                ers.top.id_at,
+                ers.outermost.id_at,
                 why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
             )
-        elif not ties and pacemaker.whole and not _in_other_colocation(pacemaker, ers):
+        elif not ties and pacemaker.is_complete and not _in_other_colocation(pacemaker, ers):
             yield Finding(
                 f"no colocation keeps {pair_text} apart",
                 ers.id_at,
@@ -91,7 +93,11 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                     why=WHY_TOGETHER,
                     fix=score_fix,
                 )
-            elif tie.follower.top is ascs.top and len(ties) == 1 and pacemaker.target.before("3.0"):
+            elif (
+                tie.follower.outermost is ascs.outermost
+                and len(ties) == 1
+                and pacemaker.target.before("3.0")
+            ):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"
                 why = "after a failed start, the ASCS does not move to the node of the ERS"
                 yield Finding(message, tie.as_follower.at, why=why, fix=colocation_fix)
@@ -101,9 +107,9 @@ def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:
     """Returns whether a negative colocation names the ERS in another way: in a larger set, by a tag, or by
     site."""
     return any(
-        resource.top is ers.top
+        resource.outermost is ers.outermost
         for colocation in pacemaker.colocations
         if (colocation.score or 0) < 0
         for member in colocation.members()
-        for resource in pacemaker.named(member.name)
+        for resource in pacemaker.resources_named(member.name)
     )

@@ -53,7 +53,7 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
         correct_orders = [
             tie.constraint
             for tie in ties
-            if tie.leader.top is ascs.top and tie.actions == ("start", "stop")
+            if tie.leader.outermost is ascs.outermost and tie.actions == ("start", "stop")
         ]
         for order in correct_orders:
             if isinstance(order, Order) and order.symmetrical:
@@ -66,7 +66,11 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
                     why="when both have to swap nodes, each waits for the other",
                     fix=fix("set symmetrical=false", edit),
                 )
-        if not correct_orders and ascs.top is not ers.top and (ties or pacemaker.whole):
+        if (
+            not correct_orders
+            and ascs.outermost is not ers.outermost
+            and (ties or pacemaker.is_complete)
+        ):
             yield Finding(
                 f"no order starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
                 ties[0].as_follower.at if ties else ers.id_at,

@@ -62,7 +62,7 @@ def qdevice_tls_off(corosync: Corosync) -> Findings:
     if (
         tls
         and is_qdevice_switch_off(tls.text)
-        and corosync.votes.counted
+        and corosync.votes.uses_votequorum
         and corosync.votes.device == "net"
     ):
         yield Finding(

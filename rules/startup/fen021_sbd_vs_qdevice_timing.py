@@ -90,7 +90,7 @@ def sbd_vs_qdevice_timing(
     disks: SbdDisks | Unknown,
     sbd_in_use: SbdInUse | Unknown,
 ) -> Findings:
-    if not corosync.votes.counted or not corosync.votes.device:
+    if not corosync.votes.uses_votequorum or not corosync.votes.device:
         return
     place = corosync.place("quorum.device")
     if isinstance(file, Unknown):

@@ -116,7 +116,7 @@ def _literals(link: Link) -> list[Literal]:
 
 def _local_network(link: Link, interfaces: Interfaces) -> Network | None:
     """Returns the network of the link on this host, or None if the host has none of its addresses."""
-    own_addresses = (interfaces.own(literal) for literal in _literals(link))
+    own_addresses = (interfaces.find_address(literal) for literal in _literals(link))
     return next((local.network for local in own_addresses if local), None)
 
 

@@ -47,7 +47,7 @@ def test_declarations_name_real_fields():
     assert set(KINDS) >= set(COMPARISON_SPECS)
     for kind, declared in COMPARISON_SPECS.items():
         named = {name for _, name, _, _ in Formatter().parse(declared.title) if name}
-        named |= {name for name, field in declared.fields.items() if not field.read}
+        named |= {name for name, field in declared.fields.items() if not field.convert}
         assert named <= set(kind._fields), kind
 
 

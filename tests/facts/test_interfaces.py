@@ -57,12 +57,15 @@ def test_what_is_read() -> None:
 
 def test_questions() -> None:
     known = output()
-    assert known.own(literal("10.0.0.1"))
-    assert not known.own(literal("127.0.0.1"))
-    assert not known.own(None)
-    assert [str(a.literal) for a in known.near(literal("10.0.0.9"))] == ["10.0.0.1", "10.0.0.100"]
-    assert [str(a.literal) for a in known.near(literal("10.0.9.9"))] == ["10.0.0.100"]
-    assert not known.near(literal("10.1.0.1"))
+    assert known.find_address(literal("10.0.0.1"))
+    assert not known.find_address(literal("127.0.0.1"))
+    assert not known.find_address(None)
+    assert [str(a.literal) for a in known.in_network_of(literal("10.0.0.9"))] == [
+        "10.0.0.1",
+        "10.0.0.100",
+    ]
+    assert [str(a.literal) for a in known.in_network_of(literal("10.0.9.9"))] == ["10.0.0.100"]
+    assert not known.in_network_of(literal("10.1.0.1"))
     assert str(known.connected(literal("10.0.0.9"))) == "10.0.0.0/24"
     assert str(known.connected(literal("fd00::9"))) == "fd00::/64"
     assert known.connected(literal("192.0.2.1")) is None

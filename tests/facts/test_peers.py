@@ -57,7 +57,7 @@ def test_three_nodes_and_the_odd_one() -> None:
     assert found(report) == [("CLU002", "shop2.json:/etc/corosync/authkey")]
     (one,) = report.findings
     assert "on shop2 differs from the one on shop1 and shop3" in one.finding.message
-    assert [note.text for note in one.finding.notes] == ["shop1, shop3"]
+    assert [note.text for note in one.finding.notes] == ["shop1 and shop3"]
 
 
 def test_clusters_are_not_mixed() -> None:
@@ -183,8 +183,8 @@ def test_sides() -> None:
     subjects = nodes(SHOP, shop1=key("a"), shop2=key("b"), shop3=key("a"))
     (peers,) = group_peers([s for s in subjects if s.language == NODE]).clusters
     assert not group_by_value((peer, 1) for peer in peers.members)
-    found = group_by_value((peer, fact.file.digest) for peer, fact in peers.each(Authkey))
-    assert format_groups(found) == "shop1, shop3: a; shop2: b"
+    found = group_by_value((peer, fact.file.digest) for peer, fact in peers.with_fact(Authkey))
+    assert format_groups(found) == "a on shop1 and shop3; b on shop2"
     assert len(list(peers.unchecked_without(Clock))) == 3
 
 

@@ -46,8 +46,8 @@ def load(data: bytes, target: str) -> tuple[Corosync, Votes]:
 def test_recorded_start(target: str, row: dict[str, Any]) -> None:
     corosync, model = load((CORPUS / row["file"]).read_bytes(), target)
     effective, tool = row["effective"], row["quorum"]
-    assert model.counted == ("runtime.votequorum.two_node" in effective)
-    if not model.counted:
+    assert model.uses_votequorum == ("runtime.votequorum.two_node" in effective)
+    if not model.uses_votequorum:
         return
     own = _own_votes(corosync)
     expected = max(model.expected, own + _device_votes(model))

@@ -52,7 +52,7 @@ def test_same_model_and_findings(release):
     ours, real = findings(text), real_findings()
     assert not ours - real
     assert new or set(real - ours) <= {"RES019"}  # 0.11 prints the role Master as Promoted.
-    assert read(text)[1].whole != new  # 0.12 does not show the order within a set.
+    assert read(text)[1].is_complete != new  # 0.12 does not show the order within a set.
 
 
 def _rows(change):

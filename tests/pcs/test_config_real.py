@@ -104,7 +104,7 @@ def test_same_model_and_findings(pcs, name):
     ours, real = findings(text), findings_of(name)
     assert not dict(ours - real)
     if not file.not_understood:
-        assert pacemaker.whole == ("cib-bootstrap-options" in cib)
+        assert pacemaker.is_complete == ("cib-bootstrap-options" in cib)
         assert not set(real - ours) - set(NOT_PRINTED)
 
 

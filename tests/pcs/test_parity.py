@@ -72,7 +72,7 @@ def clusters():
         setup = "".join(f" {one} addr=192.0.2.{n}" for n, one in enumerate(names, 1))
         commands = [f"pcs cluster setup {cluster}{setup}"] if setup else []
         model = from_bytes(name, text.encode(), targets).facts.get(Pacemaker)
-        if isinstance(model, Pacemaker) and model.whole and "property set" not in script:
+        if isinstance(model, Pacemaker) and model.is_complete and "property set" not in script:
             # Without a property, commands count as a part of a configuration.
             commands.append("pcs property set symmetric-cluster=true")
         lines = script.splitlines()

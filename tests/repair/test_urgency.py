@@ -50,7 +50,7 @@ def test_a_repair_of_something_else_does_not_come_first(repaired: int, turn: Urg
     found = reported(BLOCKED), reported(DOWN)
     repair = Repair("repair", symptoms_of((found[repaired],)), ())
     made = by_urgency(Plan((repair,), (procedure(found[1 - repaired]),)), found)
-    assert made.procedures[0].turn is turn
+    assert made.procedures[0].urgency is turn
     said = text(made)
     assert (said.index("by hand:") < said.index("plan:")) is (turn is Urgency.FIRST)
 
@@ -84,7 +84,7 @@ def test_a_choice_does_not_wait_if_it_must_change_for_an_upgrade() -> None:
     change = Change(old._replace(finding=old.finding._replace(fix=fix)), before=True)
     made, today = Plan((), (procedure(old),)), with_causes(old)
     target = today._replace(upgrade=Upgrade("debian13", (change,), (), (), False, 0))
-    turns = [urgency.sort_by_urgency(made, one).procedures[0].turn for one in (today, target)]
+    turns = [urgency.sort_by_urgency(made, one).procedures[0].urgency for one in (today, target)]
     assert turns == [Urgency.LATER, Urgency.AFTER]
 
 

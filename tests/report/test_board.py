@@ -219,7 +219,7 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
     inputs = subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULTS)
     report = run(inputs, select_rules(("COR024",)), DEFAULTS)
-    said = lines(report, N1._replace(alone=True))
+    said = lines(report, N1._replace(is_local_only=True))
     assert said[said.index("for information:") + 1].startswith("info COR024 ")
     assert any(
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)

@@ -72,7 +72,7 @@ def test_the_same_reason_everywhere(statements, properties, said):
     text = written(statements, properties)
     why = diagnosed(settled(text))["RUN048", "web"].finding.why
     assert said in why
-    assert dict(judged(text).never)["web"] == why
+    assert dict(judged(text).always_down)["web"] == why
 
 
 def test_the_html_report(tmp_path):
@@ -156,7 +156,7 @@ def test_nothing_is_promoted():
     text = written(DATABASE + "location l dbs rule role=Master -inf: defined site")
     why = diagnosed(settled(text))["RUN104", "db"].finding.why
     assert "location 'l' bans the promoted role" in why
-    assert dict(judged(text).never)["db"] == f"nothing is promoted: {why}"
+    assert dict(judged(text).always_down)["db"] == f"nothing is promoted: {why}"
 
 
 def test_a_resource_that_is_stopped_on_purpose():

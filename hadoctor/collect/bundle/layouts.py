@@ -249,7 +249,7 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
     utc = wall_time(outputs.get("date_--utc", "")) or wall_time(
         field_value(status, "Universal time")
     )
-    taken = utc or cluster_report.taken or (version_stat.modified if version_stat else 0)
+    taken = utc or cluster_report.collected_at or (version_stat.modified if version_stat else 0)
     zone = stated_zone(status, journal)
     if zone is None:
         zone = infer_zone(wall_time(outputs.get("date", "")), taken) or cluster_report.zone
@@ -399,5 +399,8 @@ def find_nodes(tree: Tree, path: str) -> Iterator[CollectedNode]:
         # supportconfig includes any crm report of the last 30 days, so the report is only used if both were
         # collected at about the same time.
         enclosing = supportconfigs.get(split(top)[0])
-        if enclosing is None or abs(enclosing.taken - node.taken) <= SAME_STATE_SECONDS:
+        if (
+            enclosing is None
+            or abs(enclosing.collected_at - node.collected_at) <= SAME_STATE_SECONDS
+        ):
             yield node

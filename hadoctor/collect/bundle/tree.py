@@ -94,12 +94,12 @@ COROSYNC_LOG = "var/log/cluster/corosync.log"
 
 
 class CollectedNode(NamedTuple):
-    """What a tool has collected on one node, in the same form for all tools. `taken` is the time of
+    """What a tool has collected on one node, in the same form for all tools. `collected_at` is the time of
     collection."""
 
     name: str
     tool: str
-    taken: float
+    collected_at: float
     zone: int
     """The node's time zone, in seconds east of UTC."""
     files: Tree
@@ -108,7 +108,7 @@ class CollectedNode(NamedTuple):
     """The output of each command, by the name that `command_name` gives it."""
     journal: str = ""
     """The text of the journal, or of the system log if there is no journal."""
-    cleaned: bool = False
+    is_obfuscated: bool = False
     """Whether `sos clean` has replaced the names and addresses."""
 
     def output(self, *patterns: str, required_text: str = "") -> str | None:
@@ -148,7 +148,7 @@ def command_name(command: str) -> str:
 
 def output_names(command: Recorded) -> tuple[str, ...]:
     """Returns patterns for the names under which bundles have a command's output."""
-    if command.plain:
+    if command.is_plain_text:
         return command.other_names
     return re.escape(command_name(command.line)), *command.other_names
 
@@ -209,7 +209,7 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
         for path, file in node.files.files.items()
         if not path.startswith(SCHEDULER_INPUTS[1:])
     }
-    return node._replace(files=Tree({**kept, **files}), outputs=outputs, cleaned=True)
+    return node._replace(files=Tree({**kept, **files}), outputs=outputs, is_obfuscated=True)
 
 
 # The logs in a bundle, which are text in several formats.
@@ -265,7 +265,7 @@ def cluster_records(
 ) -> Iterator[Record]:
     """Yields the records of a log that contain a clue, without the lines of unrelated programs, which are
     not read on a live node either."""
-    all_records = read_text_log(log, log_clues, node.taken, node.zone)
+    all_records = read_text_log(log, log_clues, node.collected_at, node.zone)
     return (
         record for record in all_records if not record.shared or _CLUSTER_LINE.match(record.line)
     )

@@ -126,7 +126,9 @@ class BundleWorld(DirectWorld):
         for entry in declared("READS"):
             if isinstance(entry, Recorded) and entry.line == line:
                 text = node.output(*output_names(entry), required_text=entry.required_text)
-                return PlainOutput(0, text, "") if entry.plain and text is not None else text
+                return (
+                    PlainOutput(0, text, "") if entry.is_plain_text and text is not None else text
+                )
         match command:
             case ["corosync-cmapctl", "-m", "stats", *prefixes]:
                 text = node.output("corosync-cmapctl_-m_stats", required_text=") = ")
@@ -164,7 +166,7 @@ class BundleWorld(DirectWorld):
         return next((value for value in measurements if isinstance(value, kind)), NOT_COLLECTED)
 
     def now(self) -> float:
-        return self._node.taken
+        return self._node.collected_at
 
     def pause(self, seconds: float) -> None:
         """Returns at once, as nothing changes in a bundle."""

@@ -351,7 +351,7 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
     elsewhere = tuple(
         refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.is_undefined_name
     )
-    hidden = loaded.hidden | HiddenParts.STATEMENTS if elsewhere else loaded.hidden
+    hidden = loaded.hidden_parts | HiddenParts.STATEMENTS if elsewhere else loaded.hidden_parts
     file = PacemakerFile(
         source,
         PCS_CONFIG,
@@ -367,7 +367,7 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
         notation=PCS_CONFIG,
         is_partial=HiddenParts.STATEMENTS in hidden,
         is_fully_parsed=loaded.is_fully_parsed,
-        hidden=hidden,
+        hidden_parts=hidden,
     )
     return file, pacemaker, loaded.remarks
 

@@ -50,7 +50,7 @@ class NodeSnapshot(NamedTuple):
     SBD is only included if the node has such a file."""
 
     name: str
-    taken: float
+    collected_at: float
     """The time in seconds since the epoch."""
     texts: Mapping[str, NodeText | Unknown]
     facts: Mapping[type, Any]
@@ -125,7 +125,7 @@ def _subjects(
     # The node's own subject comes last, so that it also gets the facts of both configurations.
     known: dict[type, Any] = {
         **node.facts,
-        CollectionTime: CollectionTime(node.taken),
+        CollectionTime: CollectionTime(node.collected_at),
         NodeSnapshot: node,
     }
     known.update(_companion_facts(node, targets, prefix))
@@ -262,7 +262,7 @@ def dump(node: NodeSnapshot) -> str:
         {
             "format": FACTS.mark,
             "node": node.name,
-            "taken": node.taken,
+            "taken": node.collected_at,
             "texts": texts,
             "facts": dict(
                 sorted(

@@ -30,7 +30,7 @@ class PartData(NamedTuple):
 
     node: str = ""
     """The node that the part is about, if the text itself says so."""
-    taken: float = 0.0
+    collected_at: float = 0.0
     """The time that the part states, in seconds since the epoch."""
     outputs: Mapping[str, str] = {}
     """Command output in the form that a probe expects, by the command line that the probe would run."""

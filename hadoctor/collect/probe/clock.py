@@ -44,7 +44,7 @@ def clock(world: World) -> Clock | Unknown:
         world, {PROCESSES[process] for process in processes if process in PROCESSES}
     )
     state = _best_state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
-    if not (isinstance(state, Synchronization) and state.follows and not state.unselected):
+    if not (isinstance(state, Synchronization) and state.follows_source and not state.unselected):
         daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
     platform = virtualization(world)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
@@ -161,7 +161,7 @@ def chrony_state(world: World) -> Synchronization | Unknown:
         if isinstance(result, PlainOutput)
         else read_tracking(result.out)
     )
-    sources = run_checked(world, "chronyc", "-n", "-c", "sources", having=",")
+    sources = run_checked(world, "chronyc", "-n", "-c", "sources", required_text=",")
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
     state = state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
@@ -422,12 +422,12 @@ PROBES = (
 
 
 READS = (
-    Recorded(" ".join(TRACKING), "Leap status", ("chronyc_(-n_)?tracking",), plain=True),
+    Recorded(" ".join(TRACKING), "Leap status", ("chronyc_(-n_)?tracking",), is_plain_text=True),
     Recorded(
         "chronyc -n -c sources",
         "Stratum",
         ("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?"),
-        plain=True,
+        is_plain_text=True,
     ),
     ALL_SOURCES,
     NTP_DATA,

@@ -75,7 +75,7 @@ def _cmap_entries(text: str) -> Iterator[tuple[str, str]]:
 
 def quorum_state(world: World) -> QuorumState | Unknown:
     # A node without quorum gives exit code 2.
-    result = run_checked(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
+    result = run_checked(world, "corosync-quorumtool", "-s", "-i", exit_codes=(0, 2))
     if isinstance(result, Unknown):
         return result
     state = read_quorum(result.out)
@@ -252,7 +252,7 @@ def read_ring(text: str) -> Ring:
 
 def ring_addresses(world: World) -> RingAddresses | Unknown:
     # Corosync 2 exits with 1 if a ring is faulty.
-    result = run_checked(world, *CFGTOOL_STATUS, codes=(0, 1))
+    result = run_checked(world, *CFGTOOL_STATUS, exit_codes=(0, 1))
     if isinstance(result, Unknown):
         return result
     status = read_addresses(result.out)

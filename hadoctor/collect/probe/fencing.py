@@ -72,7 +72,7 @@ def fence_devices(world: World) -> FenceDevices | Unknown:
 
 
 def _member_names(world: World) -> tuple[str, ...]:
-    result = run_checked(world, "crm_node", "-l", having=" ")
+    result = run_checked(world, "crm_node", "-l", required_text=" ")
     return () if isinstance(result, Unknown) else read_members(result.out)[:TARGETS_MAX]
 
 
@@ -312,7 +312,7 @@ def power_key(world: World) -> PowerKey | Unknown:
             setting = PowerKey(action, path, line, active)
     # busctl prints the type of the property before its value: `s "poweroff"`.
     result = (
-        run_checked(optional(world), *POWER_KEY_QUERY, having='s "')
+        run_checked(optional(world), *POWER_KEY_QUERY, required_text='s "')
         if active
         else Unknown("it is not running")
     )

@@ -133,7 +133,7 @@ class Recorded(NamedTuple):
     codes."""
     other_names: tuple[str, ...] = ()
     """Patterns for further names of the output, besides the name that sos derives from `line`."""
-    plain: bool = False
+    is_plain_text: bool = False
     """Whether bundles have only the program's ordinary text, under the names in `other_names`, instead of
     the format that `line` asks for. The probe then gets a `PlainOutput`."""
 

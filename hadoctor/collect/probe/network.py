@@ -192,7 +192,7 @@ _POLICY = re.compile(r"src (\S+) dst (\S+) (?:proto (\S+))?.*\bdir (in|out) (.*)
 
 
 def ipsec(world: World) -> Ipsec | Unknown:
-    result = run_checked(world, "ip", "-o", "xfrm", "policy", having="src ")
+    result = run_checked(world, "ip", "-o", "xfrm", "policy", required_text="src ")
     if isinstance(result, Unknown):
         return result
     policies = tuple(read_policies(result.out))
@@ -241,7 +241,7 @@ rate of 1 Mbit/s or more, which is enough for the token."""
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
-    result = run_checked(world, "tc", "qdisc", "show", having="qdisc ")
+    result = run_checked(world, "tc", "qdisc", "show", required_text="qdisc ")
     return result if isinstance(result, Unknown) else read_qdiscs(result.out)
 
 
@@ -259,7 +259,7 @@ _SOCKET_PROCESS = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    result = run_checked(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
+    result = run_checked(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", required_text=":")
     if not isinstance(result, Unknown):
         return Sockets(tuple(read_ss(result.out, all_protocols=isinstance(result, PlainOutput))))
     # The fallback does not show the interfaces that sockets are bound to.
@@ -305,7 +305,7 @@ def guest_agent(world: World) -> GuestAgent | Unknown:
     installed = not all(isinstance(state, Unknown) for state in world.stats(GUEST_AGENT_PROGRAMS))
     # The agent's manual and its source disagree on which file wins, so any of them may turn it off.
     files = world.reads([GUEST_AGENT_FILE + end for end in ("", ".distro", ".template")], 1 << 16)
-    result = run_checked(world, *GUEST_AGENT_ROUTES.split(), having="local ")
+    result = run_checked(world, *GUEST_AGENT_ROUTES.split(), required_text="local ")
     if isinstance(result, Unknown):
         return result
     # A line is `local ADDRESS dev INTERFACE …`.
@@ -348,6 +348,6 @@ READS = (
     *CONNTRACK_FILES,
     "ip -o xfrm policy",
     "tc qdisc show",
-    Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), plain=True),
+    Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), is_plain_text=True),
     GUEST_AGENT_ROUTES,
 )

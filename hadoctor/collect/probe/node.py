@@ -204,7 +204,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     token = parse_unsigned(running.keys.get("runtime.config.totem.token"))
     # `rings` has corosync 2's fault flags. A token is late after half of its timeout, if that is known.
     return (
-        (bool(listed) and listed != running.joined)
+        (bool(listed) and listed != running.member_ids)
         or any(running.rings.values())
         or (isinstance(links, KnetLinks) and not all(link.connected for link in links.links))
         or (isinstance(ring, Ring) and (ring.gather_in_a_row > 0 or ring.token_age > token / 2 > 0))
@@ -214,7 +214,9 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
 def _is_unhealthy(cluster: ClusterState) -> bool:
     return (
         bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
-        or any(not node.steady or node.standby or node.maintenance for node in cluster.nodes)
+        or any(
+            not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes
+        )
         or any(not resource.active or not resource.managed for resource in cluster.resources)
     )
 

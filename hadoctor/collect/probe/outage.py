@@ -123,7 +123,7 @@ def _inspect(
             bool(entry.ports and not entry.processes),
             bool(entry.replication and resource.promotable),
             found.listeners,
-            addresses.get(resource.top.id, ()),
+            addresses.get(resource.outermost.id, ()),
         )
         services.append(_with_log(world, service) if service.is_down else service)
     return RunningServices(tuple(services))
@@ -365,7 +365,7 @@ def floating_ips(pacemaker: Pacemaker) -> tuple[ProbedAddress, ...]:
     addresses = []
     for resource in pacemaker.services:
         ip = FloatingAddress(resource) if is_address(resource) else None
-        if ip is None or ip.depends or ip.is_lvs_real_server or resource.clone is not None:
+        if ip is None or ip.depends_on_rule or ip.is_lvs_real_server or resource.clone is not None:
             continue
         if ip.literal is not None and not ip.literal.loopback:
             addresses.append(ProbedAddress(resource.id, ip.literal))
@@ -391,7 +391,7 @@ def service_ports(
         {ip.resource: ip for ip in addresses},
     )
     for resource in pacemaker.services:
-        holders = dict.fromkeys(ip.resource.id for ip in by_service.get(resource.top.id, ()))
+        holders = dict.fromkeys(ip.resource.id for ip in by_service.get(resource.outermost.id, ()))
         for ip in (measured[holder] for holder in holders if holder in measured):
             if resource.id in local:
                 ports = local[resource.id].ports_at(str(ip.address))

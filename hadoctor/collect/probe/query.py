@@ -33,19 +33,20 @@ def run_checked(
     world: World,
     *command: str,
     limit: float = COMMAND_TIMEOUT,
-    codes: tuple[int, ...] = (0,),
-    having: str = "",
+    exit_codes: tuple[int, ...] = (0,),
+    required_text: str = "",
 ) -> CommandResult | Unknown:
     """Runs a command. Returns Unknown if it fails or prints something unexpected.
 
-    `limit` is the timeout in seconds, and `codes` are the exit codes that come with an answer. `having` is
-    a text that any output must contain; it does not apply to a `PlainOutput`, which has another format."""
+    `limit` is the timeout in seconds, and `exit_codes` are the exit codes that come with an answer.
+    `required_text` is a text that any output must contain; it does not apply to a `PlainOutput`, which has
+    another format."""
     result = world.run(*command, limit=limit)
     if isinstance(result, Unknown | PlainOutput):
         return result
-    if result.code not in codes:
+    if result.code not in exit_codes:
         return command_failure(world, command, error_line(result))
-    if result.out.strip() and having not in result.out:
+    if result.out.strip() and required_text not in result.out:
         return note_failure(world, Unknown(f"unexpected output of {command[0]}"))
     return result
 

@@ -45,9 +45,11 @@ REJECTING_TYPES = {
 }
 """The types of routes that reject packets, each with the error message of `ip route get`."""
 IPV4_TABLE = Recorded(
-    "ip -j -4 route show scope link", " dev ", ("ip_route(_show_table_all)?",), plain=True
+    "ip -j -4 route show scope link", " dev ", ("ip_route(_show_table_all)?",), is_plain_text=True
 )
-IPV6_TABLE = Recorded("ip -j -6 route show", "", ("ip_-6_route(_show_table_all)?",), plain=True)
+IPV6_TABLE = Recorded(
+    "ip -j -6 route show", "", ("ip_-6_route(_show_table_all)?",), is_plain_text=True
+)
 
 
 class RouteTableEntry(NamedTuple):
@@ -156,12 +158,14 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
         for node in conf.nodes
     ]
     own_nodes = [
-        node for node in nodes if any(interfaces.own(address) for _, address in node.values())
+        node
+        for node in nodes
+        if any(interfaces.find_address(address) for _, address in node.values())
     ]
     if len(own_nodes) != 1:
         return
     for link, (_, source) in own_nodes[0].items():
-        local = interfaces.own(source)
+        local = interfaces.find_address(source)
         if not isinstance(source, Literal) or local is None:
             continue
         for node in nodes:
@@ -394,7 +398,9 @@ def cluster_interfaces(world: World) -> list[Interface] | Unknown:
         return host
     used = []
     for interface in host.interfaces:
-        literals = {address.literal for address in interface.addresses if host.own(address.literal)}
+        literals = {
+            address.literal for address in interface.addresses if host.find_address(address.literal)
+        }
         if any(
             parse(entry.text) in literals
             for node in conf.nodes
@@ -481,7 +487,9 @@ PROBES = (
 
 READS = (
     r"ip -j (addr|route get \S+ from \S+)",
-    Recorded("ip -j neigh", "", ("ip_(-s_-s_neigh_show|n_show|-stats_neighbor)",), plain=True),
+    Recorded(
+        "ip -j neigh", "", ("ip_(-s_-s_neigh_show|n_show|-stats_neighbor)",), is_plain_text=True
+    ),
     IPV4_TABLE,
     IPV6_TABLE,
 )

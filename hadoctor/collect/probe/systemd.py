@@ -335,7 +335,7 @@ def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[st
         yield "corosync"
         return
     answers = isinstance(cluster, ClusterState) and bool(cluster.dc)
-    if stack.pacemaker_used and (stack.missing or not answers):
+    if stack.pacemaker_used and (stack.missing_daemons or not answers):
         yield "pacemaker"
     if stack.sbd is None and (sbd := known.get("sbd")) and sbd.enabled:
         yield "sbd"
@@ -548,7 +548,9 @@ def unit_files(world: World) -> UnitFiles | Unknown:
     stems = sorted({name.removesuffix(".service") for name in names})
     patterns = [f"{stem}.{kind}" for stem in stems for kind in UNIT_TYPES]
     # Newer releases give exit code 1 if none of them exists.
-    result = run_checked(world, *LIST_UNIT_FILES, "--", *patterns, codes=(0, 1), having=".")
+    result = run_checked(
+        world, *LIST_UNIT_FILES, "--", *patterns, exit_codes=(0, 1), required_text="."
+    )
     if isinstance(result, Unknown):
         return result
     if result.code and result.err.strip():

@@ -106,7 +106,7 @@ class _NodeInspector:
     def __init__(self, world: World, local: LocalCluster) -> None:
         self.world, self.pacemaker, self.node = world, local.pacemaker, local.node
         services = (
-            one for one in self.pacemaker.services if one.top.kind != "bundle" and one.agent
+            one for one in self.pacemaker.services if one.outermost.kind != "bundle" and one.agent
         )
         self.resources = [service for service in services if not service.passive][:RESOURCES_MAX]
         self.entries = {resource: _entry(resource) for resource in self.resources}
@@ -236,7 +236,7 @@ class _NodeInspector:
         values = {parameter.name: parameter.default or "" for parameter in inputs}
         for setting in (setting for owner in resource.lineage for setting in owner.own_params.all):
             # A rule may give each node its own value.
-            uncertain = setting.secret or resource.own_params.depends(setting.name)
+            uncertain = setting.secret or resource.own_params.depends_on_rule(setting.name)
             values[setting.name] = "" if uncertain else setting_text(resource.param(setting.name))
         # Another resource may provide a disk or an interface, but not an address or a known service.
         others = prerequisites(self.pacemaker, resource)[1:]
@@ -556,7 +556,7 @@ def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
 
 def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
     """Returns the listening TCP ports, each with its line in the output of ss."""
-    result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", having=":")
+    result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", required_text=":")
     lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
     matches = ((_LISTENER.match(line.split(None, 3)[-1].strip()), line) for line in lines if line)
     return [

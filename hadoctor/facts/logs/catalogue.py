@@ -256,9 +256,9 @@ class MessageExplanation(NamedTuple):
 
     name: str
     """The name of the symptom."""
-    says: str
+    sentence: str
     """What is wrong, as a sentence for a finding."""
-    do: str
+    next_step: str
     """The next step."""
     causes: Condition
     """The conditions for which the message gives the reason; empty if it only reports a symptom, which is
@@ -324,9 +324,9 @@ def with_system_error(meaning: MessageExplanation, name: str, line: str) -> Mess
 
     The advice of a kind is for its usual reason. It stays if the kind itself is about that error."""
     error = next((text for text in SYSTEM_ERRORS if text in line), "")
-    if not error or error.lower() in f"{meaning.says} {message_kinds()[name].pattern}".lower():
+    if not error or error.lower() in f"{meaning.sentence} {message_kinds()[name].pattern}".lower():
         return meaning
-    return meaning._replace(says=f"{meaning.says}: {error}", do=SYSTEM_ERRORS[error])
+    return meaning._replace(sentence=f"{meaning.sentence}: {error}", next_step=SYSTEM_ERRORS[error])
 
 
 def _parse_conditions(names: str) -> Condition:

@@ -6,12 +6,20 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared, varying
+from hadoctor.facts.compared import (
+    MODE,
+    NOT_COMPARED,
+    STATE,
+    Field,
+    SymptomTopic,
+    compared,
+    never_compared,
+)
 
 # The resource and fence agents that are installed on this node.
 
 
-@compared("agent {agent}", path=VARYING, mode=MODE, interpreter="missing interpreter")
+@compared("agent {agent}", path=NOT_COMPARED, mode=MODE, interpreter="missing interpreter")
 class BrokenAgent(NamedTuple):
     """An agent of a configured resource that the kernel cannot execute."""
 
@@ -49,7 +57,7 @@ DRBD_CLIENT = "Client"
 """The state of a volume that intentionally has no disk here."""
 
 
-@compared("peer {name}", role=VARYING, disks="disk {}")
+@compared("peer {name}", role=NOT_COMPARED, disks="disk {}")
 class DrbdPeer(NamedTuple):
     name: str
     connection: str
@@ -59,7 +67,7 @@ class DrbdPeer(NamedTuple):
     """The state of the peer's disk for each volume: UpToDate, DUnknown …"""
 
 
-@compared("DRBD resource {name}", role=VARYING, disks="disk {}")
+@compared("DRBD resource {name}", role=NOT_COMPARED, disks="disk {}")
 class DrbdResource(NamedTuple):
     name: str
     role: str
@@ -69,7 +77,7 @@ class DrbdResource(NamedTuple):
     peers: tuple[DrbdPeer, ...] = ()
 
 
-@compared(topic=SymptomTopic.RESOURCES, whole=STATE)
+@compared(topic=SymptomTopic.RESOURCES, other_fields=STATE)
 class Drbd(NamedTuple):
     resources: tuple[DrbdResource, ...] = ()
 
@@ -91,7 +99,7 @@ class HanaHook(NamedTuple):
         return f"{self.path.rstrip('/')}/{self.provider}.py"
 
 
-@compared("HANA {sid}", refused="sudo refuses {}", unread=VARYING, unasked=VARYING)
+@compared("HANA {sid}", refused="sudo refuses {}", unread=NOT_COMPARED, unasked=NOT_COMPARED)
 class HanaDatabase(NamedTuple):
     """A HANA database. `sid` is its SAP system ID."""
 
@@ -124,7 +132,7 @@ class HanaDatabases(NamedTuple):
 # The addresses that services on this node bind, according to their configurations.
 
 
-@compared("{path}, line '{line}'", program=VARYING, address=VARYING, port=VARYING)
+@compared("{path}, line '{line}'", program=NOT_COMPARED, address=NOT_COMPARED, port=NOT_COMPARED)
 class ServiceBind(NamedTuple):
     """An address that a service is configured to listen on. `program` is haproxy, nginx or apache."""
 
@@ -146,7 +154,9 @@ class ServiceBinds(NamedTuple):
 # Hashes of the configuration files of clustered services, to compare nodes.
 
 
-@compared("{path}", digest=VARYING, plain=Field("checksum", read=lambda digest: digest or None))
+@compared(
+    "{path}", digest=NOT_COMPARED, plain=Field("checksum", convert=lambda digest: digest or None)
+)
 class ServiceConfig(NamedTuple):
     path: str
     digest: str
@@ -186,7 +196,7 @@ class NeedKind(Enum):
     """Current data."""
 
 
-@varying
+@never_compared
 class Need(NamedTuple):
     """Something that a resource needs, and its state on one node."""
 
@@ -210,7 +220,7 @@ class Need(NamedTuple):
     """All paths that would do, if none of them exists."""
 
 
-@varying
+@never_compared
 class BoundPort(NamedTuple):
     """A TCP port on which a process listens."""
 
@@ -227,7 +237,7 @@ class BoundPort(NamedTuple):
         return str(self.port) == port and overlaps
 
 
-@varying
+@never_compared
 class Readiness(NamedTuple):
     """The needs of each resource on a node. They are only checked with --probe, --all or --on."""
 
@@ -368,7 +378,7 @@ class Failover(NamedTuple):
         return False if self.down or self.obstacles else None if self.unchecked else True
 
 
-@varying
+@never_compared
 class Takeovers(NamedTuple):
     """The result of `scheduler.verdict.survive.check_takeovers`, as one node reports it."""
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
-from hadoctor.facts.compared import varying
+from hadoctor.facts.compared import never_compared
 from hadoctor.thing import Thing, ThingKind
 
 
@@ -135,7 +135,7 @@ class Origin(NamedTuple):
     """Where the user ran the command."""
 
 
-@varying
+@never_compared
 class Changes(NamedTuple):
     """The recent changes and problems of a node. `now` is the time at which they were collected."""
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared, varying
+from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, compared, never_compared
 from hadoctor.facts.logs.failures import ActionLog, FailedAction
 from hadoctor.facts.logs.records import wall_time
 from hadoctor.phrase import listed
@@ -27,7 +27,7 @@ EXIT_CODE_NAMES = {
 """The exit codes of agents, in Pacemaker's words."""
 
 
-@compared("node {name}", feature_set=VARYING)
+@compared("node {name}", feature_set=NOT_COMPARED)
 class NodeState(NamedTuple):
     name: str
     online: bool
@@ -49,7 +49,7 @@ class NodeState(NamedTuple):
     """Whether its Pacemaker is shutting down."""
 
     @property
-    def steady(self) -> bool:
+    def is_steady_member(self) -> bool:
         """Returns whether it is a member that is neither joining nor leaving."""
         return self.online and not (self.pending or self.unclean or self.leaving)
 
@@ -91,7 +91,7 @@ class ResourceState(NamedTuple):
         return self.role in ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")
 
     @property
-    def copied(self) -> bool:
+    def is_clone_instance(self) -> bool:
         """Returns whether it is an instance of a clone or bundle."""
         # Two containers mean a group inside a clone.
         return self.around in ("clone", "bundle") or len(self.parents) > 1
@@ -213,13 +213,16 @@ def _describe_failures(failures: tuple[Failure, ...]) -> tuple[str, ...]:
     )
 
 
+# Declares which fields `diagnose` compares between nodes, and with saved facts.
 @compared(
     "cluster",
-    whole=VARYING,
+    other_fields=NOT_COMPARED,
     quorate=STATE,
     nodes=STATE,
-    resources=Field("running instances of {}", Nature.STATE, read=_count_instances, partial=True),
-    failures=Field("{}", Nature.STATE, read=_describe_failures),
+    resources=Field(
+        "running instances of {}", Nature.STATE, convert=_count_instances, may_be_incomplete=True
+    ),
+    failures=Field("{}", Nature.STATE, convert=_describe_failures),
 )
 class ClusterState(NamedTuple):
     dc: str
@@ -263,7 +266,7 @@ class ClusterState(NamedTuple):
     """The entries of a pasted status that mention a failure, but fit none of the other fields."""
 
     @property
-    def sure(self) -> frozenset[str]:
+    def online_names(self) -> frozenset[str]:
         """Returns the names of the nodes that are online and not unclean."""
         return frozenset(node.name for node in self.nodes if node.online and not node.unclean)
 
@@ -514,7 +517,7 @@ class Instances(NamedTuple):
         )
 
     @property
-    def wanted(self) -> bool:
+    def should_run(self) -> bool:
         """Returns whether it should run, according to its own settings."""
         return not self.stopped and all(
             instance.managed and not instance.orphaned for instance in self.instances
@@ -604,7 +607,7 @@ class DiscardedCib(NamedTuple):
     """Whether the XML is complete: a full disk can truncate it."""
 
 
-@varying
+@never_compared
 class DiscardedCibs(NamedTuple):
     """The discarded CIB files, newest first."""
 

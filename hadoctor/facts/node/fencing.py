@@ -6,7 +6,7 @@ import re
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, SymptomTopic, compared, varying
+from hadoctor.facts.compared import NOT_COMPARED, STATE, SymptomTopic, compared, never_compared
 
 # Devices and history of the fencer: `stonith_admin`.
 
@@ -18,7 +18,7 @@ class Coverage(NamedTuple):
     devices: tuple[str, ...]
 
 
-@varying
+@never_compared
 class FenceDevices(NamedTuple):
     """The fence devices. `registered` lists those known to this node's fencer, even if they are not started
     here."""
@@ -61,7 +61,7 @@ class FenceEvent(NamedTuple):
         return (parsed if parsed.tzinfo else parsed.replace(tzinfo=timezone.utc)).timestamp()
 
 
-@varying
+@never_compared
 class FenceHistory(NamedTuple):
     """The fencing events, newest first."""
 
@@ -83,7 +83,7 @@ class SbdSlot(NamedTuple):
     sender: str = ""
 
 
-@compared("SBD disk {path}", slots=VARYING, uuid="UUID")
+@compared("SBD disk {path}", slots=NOT_COMPARED, uuid="UUID")
 class SbdDisk(NamedTuple):
     """The header and the slots of an SBD disk. The timeouts are in seconds."""
 
@@ -161,7 +161,7 @@ CLEAN_STOP_MESSAGES = frozenset(("clear", "exit"))
 # The watchdogs in /sys/class/watchdog. None is opened, as this would arm it.
 
 
-@compared("{name}", identity="driver", active=STATE, longest=VARYING)
+@compared("{name}", identity="driver", active=STATE, longest=NOT_COMPARED)
 class Watchdog(NamedTuple):
     """A device in /sys/class/watchdog. Times are in seconds; 0 if the driver does not report them."""
 
@@ -205,7 +205,9 @@ DEFAULT_POWER_KEY_ACTION = "poweroff"
 """The default of HandlePowerKey, logind.conf(5)."""
 
 
-@compared("power key", origin=VARYING, line=VARYING, active=VARYING, running=VARYING)
+@compared(
+    "power key", origin=NOT_COMPARED, line=NOT_COMPARED, active=NOT_COMPARED, running=NOT_COMPARED
+)
 class PowerKey(NamedTuple):
     action: str = DEFAULT_POWER_KEY_ACTION
     """HandlePowerKey: poweroff, reboot, ignore …"""

@@ -6,7 +6,15 @@ import re
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared, varying
+from hadoctor.facts.compared import (
+    MODE,
+    NOT_COMPARED,
+    STATE,
+    Field,
+    SymptomTopic,
+    compared,
+    never_compared,
+)
 from hadoctor.model.corosync import Corosync
 
 # Owners and permissions of the cluster's files and folders.
@@ -16,7 +24,7 @@ REMOTE_KEY = "/etc/pacemaker/authkey"
 """The default key file of Pacemaker Remote, unless PCMK_authkey_location sets another one."""
 
 
-@compared("{path}", kind="type", mode=MODE, size=VARYING, digest="checksum")
+@compared("{path}", kind="type", mode=MODE, size=NOT_COMPARED, digest="checksum")
 class FileState(NamedTuple):
     path: str
     kind: str
@@ -44,7 +52,7 @@ class FileState(NamedTuple):
         return f"{self.permissions} {self.owner} {self.group} {self.size} {self.path}"
 
 
-@compared("/etc/pve", whole=STATE)
+@compared("/etc/pve", other_fields=STATE)
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
 
@@ -60,10 +68,10 @@ class Pmxcfs(NamedTuple):
 
 @compared(
     topic=SymptomTopic.DAEMONS,
-    files=Field(partial=True),
-    missing=VARYING,
-    absent=VARYING,
-    users=VARYING,
+    files=Field(may_be_incomplete=True),
+    missing=NOT_COMPARED,
+    absent=NOT_COMPARED,
+    users=NOT_COMPARED,
     remote_key="key of Pacemaker Remote",
 )
 class ClusterFiles(NamedTuple):
@@ -89,10 +97,10 @@ class ClusterFiles(NamedTuple):
 
 @compared(
     topic=SymptomTopic.DAEMONS,
-    distinct=VARYING,
-    text=VARYING,
-    configured=VARYING,
-    beside_git=VARYING,
+    distinct=NOT_COMPARED,
+    text=NOT_COMPARED,
+    configured=NOT_COMPARED,
+    beside_git=NOT_COMPARED,
 )
 class Authkey(NamedTuple):
     """The key file of corosync (totem.keyfile, by default /etc/corosync/authkey). The key itself is
@@ -187,7 +195,7 @@ class HaService(NamedTuple):
     """started, stopped, error, fence, recovery, freeze …"""
 
 
-@varying
+@never_compared
 class HaStatus(NamedTuple):
     """The output of `ha-manager status`; empty on hosts without Proxmox VE."""
 

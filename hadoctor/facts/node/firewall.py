@@ -7,7 +7,15 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared, varying
+from hadoctor.facts.compared import (
+    AT_BOOT,
+    NOT_COMPARED,
+    Field,
+    Nature,
+    SymptomTopic,
+    compared,
+    never_compared,
+)
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.events import quote_line
 from hadoctor.facts.logs.failures import STOPPED
@@ -41,8 +49,8 @@ def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
 
 @compared(
     topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES,
-    whole=VARYING,
-    rules=Field("firewall rule {}", read=_comparable_rules, moves_with_resources=True),
+    other_fields=NOT_COMPARED,
+    rules=Field("firewall rule {}", convert=_comparable_rules, moves_with_resources=True),
 )
 class Firewall(NamedTuple):
     """The output of each tool; empty if a tool has no rules."""
@@ -94,7 +102,7 @@ class BootFirewall(NamedTuple):
 # The services that load firewall rules, now and at boot.
 
 
-@compared("unit {name}", boots=AT_BOOT, conflicts=VARYING, flushes="deletes all rules")
+@compared("unit {name}", boots=AT_BOOT, conflicts=NOT_COMPARED, flushes="deletes all rules")
 class FirewallUnit(NamedTuple):
     """An installed service that loads rules."""
 
@@ -309,7 +317,7 @@ class RunningService(NamedTuple):
         return sorted(ports, key=lambda port: (port not in (*self.usual_ports, *WEB_PORTS), port))
 
 
-@varying
+@never_compared
 class RunningServices(NamedTuple):
     """The units, and the services from the catalogue. There are none while the cluster is busy."""
 
@@ -361,7 +369,9 @@ def _closed_port(
         ports, literal = service.ports_at(target), parse(target)
         if not ports or not isinstance(literal, Literal):
             continue
-        near = interfaces.own(literal) or next(iter(interfaces.near(literal)), None)
+        near = interfaces.find_address(literal) or next(
+            iter(interfaces.in_network_of(literal)), None
+        )
         arriving = [near.interface, *names] if near else names
         main = [port for port in ports if port in (*service.usual_ports, *WEB_PORTS)]
         closed = [

@@ -7,7 +7,7 @@ from enum import Enum
 from typing import NamedTuple, TypeGuard
 
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.compared import varying
+from hadoctor.facts.compared import never_compared
 from hadoctor.facts.node.cluster import ClusterState, DiscardedCibs
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.running import QuorumState, RunningMap
@@ -18,7 +18,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 # Facts that are incomplete, because their probe got only some of its answers or ran out of time.
 
 
-@varying
+@never_compared
 class Gaps(NamedTuple):
     """The facts that are incomplete. A rule that reads one of them is listed as skipped, even if it has
     run."""

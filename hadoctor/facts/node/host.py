@@ -8,12 +8,12 @@ from typing import NamedTuple
 from hadoctor.facts.compared import (
     AT_BOOT,
     MODE,
+    NOT_COMPARED,
     STATE,
-    VARYING,
     Field,
     SymptomTopic,
     compared,
-    varying,
+    never_compared,
 )
 from hadoctor.facts.node.services import Service
 from hadoctor.model.host_files import BootMount
@@ -21,7 +21,7 @@ from hadoctor.model.host_files import BootMount
 # The programs that set the clock of this node, and whether the clock is right.
 
 
-@compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING, service=VARYING)
+@compared("time service {kind}", enabled=AT_BOOT, conflicts=NOT_COMPARED, service=NOT_COMPARED)
 class TimeDaemon(NamedTuple):
     """A program that sets the clock. `kind` is chrony, ntp (ntpd of ntp and ntpsec), timesyncd or
     openntpd."""
@@ -46,7 +46,7 @@ class TimeDaemon(NamedTuple):
         return self.unit or self.kind
 
 
-@varying
+@never_compared
 class TimeSource(NamedTuple):
     address: str
     answers: bool
@@ -59,7 +59,7 @@ class TimeSource(NamedTuple):
     """The error of its own clock in seconds, as it reports it."""
 
 
-@compared("clock", whole=VARYING, synchronized=STATE)
+@compared("clock", other_fields=NOT_COMPARED, synchronized=STATE)
 class Synchronization(NamedTuple):
     """The status that the time daemon reports. `command` is the command that queried it."""
 
@@ -86,7 +86,7 @@ class Synchronization(NamedTuple):
     """Whether chronyd has been told not to poll its sources."""
 
     @property
-    def follows(self) -> bool:
+    def follows_source(self) -> bool:
         """Returns whether the clock follows a source; stratum 16 means that it does not."""
         return self.synchronized and (self.stratum or 0) < 16
 
@@ -100,7 +100,7 @@ class Synchronization(NamedTuple):
         )
 
 
-@compared("{path}, line '{text}'", line=VARYING, kind=VARYING)
+@compared("{path}, line '{text}'", line=NOT_COMPARED, kind=NOT_COMPARED)
 class ClockStep(NamedTuple):
     """A setting or job that can make the clock jump while the cluster runs."""
 
@@ -112,7 +112,7 @@ class ClockStep(NamedTuple):
     accepts any offset)."""
 
 
-@compared(helpers="program {} that sets the clock", why=VARYING, virtual="virtual machine")
+@compared(helpers="program {} that sets the clock", why=NOT_COMPARED, virtual="virtual machine")
 class Clock(NamedTuple):
     """How the clock of this node is set, and whether it is synchronized."""
 
@@ -140,7 +140,7 @@ class Clock(NamedTuple):
 # The offset between a node's clock and that of the computer that queried all nodes.
 
 
-@varying
+@never_compared
 class ClockOffset(NamedTuple):
     seconds: float
     """Positive if the node's clock is ahead."""
@@ -153,7 +153,7 @@ class ClockOffset(NamedTuple):
 # Whether corosync gets enough CPU time.
 
 
-@compared("CPU quota of {group}", whole=VARYING, share=Field("processors", read=str))
+@compared("CPU quota of {group}", other_fields=NOT_COMPARED, share=Field("processors", convert=str))
 class Quota(NamedTuple):
     """A control group (v2) with a limit on CPU time. `held_seconds` is the total time for which it was
     throttled."""
@@ -171,8 +171,8 @@ class Quota(NamedTuple):
 
 @compared(
     topic=SymptomTopic.DAEMONS,
-    policy=Field("scheduling policy of corosync", read=lambda policy: policy or None),
-    locked=VARYING,
+    policy=Field("scheduling policy of corosync", convert=lambda policy: policy or None),
+    locked=NOT_COMPARED,
 )
 class CpuTime(NamedTuple):
     """The CPU load of the host, and the scheduling of the corosync process if it runs."""
@@ -199,7 +199,8 @@ class CpuTime(NamedTuple):
 
 
 @compared(
-    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, values=Field("sysctl {}", partial=True)
+    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES,
+    values=Field("sysctl {}", may_be_incomplete=True),
 )
 class Sysctls(NamedTuple):
     """Kernel settings by their names in sysctl(8), where a dot in an interface's name is written as a
@@ -245,7 +246,9 @@ class Confinement(NamedTuple):
 # Free space on the file systems that the cluster writes to.
 
 
-@compared("file system of {path}", whole=VARYING, read_only="read-only", temporary="in memory")
+@compared(
+    "file system of {path}", other_fields=NOT_COMPARED, read_only="read-only", temporary="in memory"
+)
 class Room(NamedTuple):
     """The capacity of the file system that contains the folder `path`. Sizes are in bytes. The inode counts
     are 0 if their number is not fixed."""
@@ -262,7 +265,7 @@ class Room(NamedTuple):
     """Its mount point."""
 
 
-@compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(partial=True))
+@compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(may_be_incomplete=True))
 class Storage(NamedTuple):
     rooms: tuple[Room, ...]
     """The capacity of each file system."""
@@ -276,9 +279,9 @@ def _format_memory_size(size: int) -> str:
 
 @compared(
     "memory",
-    whole=VARYING,
-    total=Field("size", read=_format_memory_size),
-    swap=Field("swap", read=_format_memory_size),
+    other_fields=NOT_COMPARED,
+    total=Field("size", convert=_format_memory_size),
+    swap=Field("swap", convert=_format_memory_size),
 )
 class Memory(NamedTuple):
     """From /proc/meminfo, in bytes."""
@@ -301,7 +304,7 @@ class FilesOfDaemon(NamedTuple):
     limit: int
 
 
-@varying
+@never_compared
 class OpenFiles(NamedTuple):
     daemons: tuple[FilesOfDaemon, ...] = ()
 
@@ -309,7 +312,9 @@ class OpenFiles(NamedTuple):
 # Automatic package upgrades on the host.
 
 
-@compared("automatic upgrades", whole=VARYING, program="program", excluded="exception for {}")
+@compared(
+    "automatic upgrades", other_fields=NOT_COMPARED, program="program", excluded="exception for {}"
+)
 class Upgrades(NamedTuple):
     program: str = ""
     """unattended-upgrades, dnf-automatic …; empty if there are none."""
@@ -347,17 +352,19 @@ class UsedFile(NamedTuple):
 
 
 @compared(
-    network=Field("sysctl {}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, partial=True),
-    kernel=Field("sysctl {}", topic=_DAEMONS_AND_RESOURCES, partial=True),
+    network=Field(
+        "sysctl {}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, may_be_incomplete=True
+    ),
+    kernel=Field("sysctl {}", topic=_DAEMONS_AND_RESOURCES, may_be_incomplete=True),
     boot=Field("kernel option {}", topic=SymptomTopic.DAEMONS),
     routing=Field(
         "{}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, moves_with_resources=True
     ),
     mounts=Field("mount {}", topic=_DAEMONS_AND_RESOURCES, moves_with_resources=True),
-    limits=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
-    accounts=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
+    limits=Field("{}", topic=_DAEMONS_AND_RESOURCES, may_be_incomplete=True),
+    accounts=Field("{}", topic=_DAEMONS_AND_RESOURCES, may_be_incomplete=True),
     settings=Field("{}", topic=_DAEMONS_AND_RESOURCES),
-    files=Field(topic=_DAEMONS_AND_RESOURCES, partial=True),
+    files=Field(topic=_DAEMONS_AND_RESOURCES, may_be_incomplete=True),
     packages="package {}",
 )
 class Inventory(NamedTuple):
@@ -387,7 +394,9 @@ class Inventory(NamedTuple):
 
 
 @compared(
-    mounts=Field("mount {} at boot", read=lambda mounts: tuple(mount.directory for mount in mounts))
+    mounts=Field(
+        "mount {} at boot", convert=lambda mounts: tuple(mount.directory for mount in mounts)
+    )
 )
 class BootMounts(NamedTuple):
     mounts: tuple[BootMount, ...] = ()

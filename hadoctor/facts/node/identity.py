@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.compared import VARYING, Field, Nature, SymptomTopic, compared
+from hadoctor.facts.compared import NOT_COMPARED, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.interfaces import Mapping as HostsMapping
 from hadoctor.facts.node.network import Names
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
     hostname=Field("host name", Nature.NODE_SPECIFIC),
     stored_hostname=Field("/etc/hostname", Nature.NODE_SPECIFIC),
     machine=Field("machine ID", Nature.NODE_SPECIFIC),
-    os_id=VARYING,
-    os_version=VARYING,
+    os_id=NOT_COMPARED,
+    os_version=NOT_COMPARED,
     os_name="operating system",
-    support_end=VARYING,
-    os_like=VARYING,
+    support_end=NOT_COMPARED,
+    os_like=NOT_COMPARED,
     corosync="release of corosync",
     pacemaker="release of Pacemaker",
     crmsh=Field("release of crmsh", topic=SymptomTopic.NONE),

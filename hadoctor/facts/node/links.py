@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import varying
+from hadoctor.facts.compared import never_compared
 from hadoctor.facts.node.log import LinkDowns, Log
 from hadoctor.facts.node.running import RunningMap, parse_unsigned
 
@@ -103,7 +103,7 @@ class RingAddress(NamedTuple):
     """With rrp_mode active: how many tokens have recently arrived only on the other ring."""
 
 
-@varying
+@never_compared
 class RingAddresses(NamedTuple):
     links: tuple[RingAddress, ...]
 
@@ -177,7 +177,10 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
 
 def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
     """Returns the links to members whose round trip takes more than a tenth of the token timeout."""
-    token, joined = parse_unsigned(running.keys.get("runtime.config.totem.token")), running.joined
+    token, joined = (
+        parse_unsigned(running.keys.get("runtime.config.totem.token")),
+        running.member_ids,
+    )
     up = (link for link in links.links if link.connected and link.nodeid in joined)
     # The latency is in microseconds and the token in milliseconds: a tenth of it is `token * 1000 / 10`.
     return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]

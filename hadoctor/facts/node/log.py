@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from hadoctor.facts.compared import VARYING, compared, varying
+from hadoctor.facts.compared import NOT_COMPARED, compared, never_compared
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, CoveredPeriod, Event, NodeLog
 
@@ -88,7 +88,7 @@ class AgentError(NamedTuple):
     origin: str
 
 
-@varying
+@never_compared
 class Log(NamedTuple):
     """What the logs of a node say.
 
@@ -171,7 +171,7 @@ class Log(NamedTuple):
         )
 
 
-@varying
+@never_compared
 class RecentLog(NamedTuple):
     """The events that `hadoctor history` reads, from shortly before a node's trouble began. A node without
     trouble lacks this fact."""
@@ -189,7 +189,11 @@ class RecentLog(NamedTuple):
 
 
 @compared(
-    "journal", origin=VARYING, line=VARYING, folder="/var/log/journal exists", other="other log {}"
+    "journal",
+    origin=NOT_COMPARED,
+    line=NOT_COMPARED,
+    folder="/var/log/journal exists",
+    other="other log {}",
 )
 class LogStorage(NamedTuple):
     """Where the systemd journal is stored."""

@@ -50,8 +50,8 @@ def absent(
 ) -> tuple[Absent, ...]:
     """Returns the nodes in the nodelist that are not members, except those whose ID is unknown."""
     # Until corosync lists at least itself as a member, every node would seem to be missing.
-    nodes = running.nodes if running.joined else ()
-    missing = (node for node in nodes if node.nodeid and node.nodeid not in running.joined)
+    nodes = running.nodes if running.member_ids else ()
+    missing = (node for node in nodes if node.nodeid and node.nodeid not in running.member_ids)
     return tuple(_describe_absent(node, running, links, routes) for node in missing)
 
 

@@ -6,7 +6,14 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import VARYING, Field, Nature, SymptomTopic, compared, varying
+from hadoctor.facts.compared import (
+    NOT_COMPARED,
+    Field,
+    Nature,
+    SymptomTopic,
+    compared,
+    never_compared,
+)
 from hadoctor.facts.interfaces import Interface, Interfaces
 
 # How packets leave this host: to the other nodes (`ip -j route get ADDRESS from OWN` and
@@ -14,7 +21,11 @@ from hadoctor.facts.interfaces import Interface, Interfaces
 
 
 @compared(
-    "route to {peer}", whole=VARYING, interface="interface", gateway="gateway", forbidden="blocked"
+    "route to {peer}",
+    other_fields=NOT_COMPARED,
+    interface="interface",
+    gateway="gateway",
+    forbidden="blocked",
 )
 class Route(NamedTuple):
     """The route from this node to another one on a corosync link."""
@@ -53,7 +64,7 @@ class Route(NamedTuple):
         return self.neighbour in ("FAILED", "INCOMPLETE")
 
 
-@compared(topic=SymptomTopic.NETWORK, routes=Field(partial=True))
+@compared(topic=SymptomTopic.NETWORK, routes=Field(may_be_incomplete=True))
 class Routes(NamedTuple):
     """The routes from each of this node's addresses in the nodelist to each peer on the same link."""
 
@@ -93,7 +104,7 @@ class UdpSocket(NamedTuple):
     pid: int = 0
 
 
-@varying
+@never_compared
 class Sockets(NamedTuple):
     udp: tuple[UdpSocket, ...]
 
@@ -107,8 +118,8 @@ class Sockets(NamedTuple):
 @compared(
     "name {name}",
     addresses="address {}",
-    why=VARYING,
-    unanswered=VARYING,
+    why=NOT_COMPARED,
+    unanswered=NOT_COMPARED,
     timeout=Field("lookup timed out", Nature.STATE),
 )
 class Answer(NamedTuple):
@@ -127,7 +138,12 @@ class Answer(NamedTuple):
     """Whether the resolver gave up because no name server answered (EAI_AGAIN)."""
 
 
-@compared(topic=SymptomTopic.NETWORK, answers=Field(partial=True), servers=VARYING, sources=VARYING)
+@compared(
+    topic=SymptomTopic.NETWORK,
+    answers=Field(may_be_incomplete=True),
+    servers=NOT_COMPARED,
+    sources=NOT_COMPARED,
+)
 class Names(NamedTuple):
     """The lookups of the cluster's names: the addresses and node names in the nodelist, the host's own
     name, and that of the quorum device's server."""
@@ -190,7 +206,7 @@ class Carrier(NamedTuple):
     """The bonds that carry its traffic: the interface itself, or those below it."""
 
 
-@compared(topic=SymptomTopic.NETWORK, carriers=VARYING)
+@compared(topic=SymptomTopic.NETWORK, carriers=NOT_COMPARED)
 class Carriers(NamedTuple):
     """The interfaces with addresses from corosync.conf."""
 
@@ -220,7 +236,7 @@ class SomeInterfaces(NamedTuple):
 # The programs that bring up the interfaces of the cluster's links, and whether the boot waits for them.
 
 
-@compared("interface {interface}", manager="managed by", origin=VARYING, line=VARYING)
+@compared("interface {interface}", manager="managed by", origin=NOT_COMPARED, line=NOT_COMPARED)
 class LinkSetup(NamedTuple):
     """An interface with an address from the nodelist."""
 
@@ -237,7 +253,7 @@ class LinkSetup(NamedTuple):
     """The text of that line."""
 
 
-@compared(waits="unit {} that waits for the network", known=VARYING)
+@compared(waits="unit {} that waits for the network", known=NOT_COMPARED)
 class NetworkSetup(NamedTuple):
     links: tuple[LinkSetup, ...] = ()
     waits: tuple[str, ...] = ()
@@ -249,7 +265,7 @@ class NetworkSetup(NamedTuple):
 # The kernel's table of connections, which stateful firewall rules and NAT use.
 
 
-@compared("connection tracking", SymptomTopic.NETWORK, entries=VARYING)
+@compared("connection tracking", SymptomTopic.NETWORK, entries=NOT_COMPARED)
 class Conntrack(NamedTuple):
     entries: int = 0
     """The number of tracked connections."""
@@ -279,7 +295,7 @@ class Ipsec(NamedTuple):
 # Queueing disciplines that disturb packets on purpose: `tc qdisc show`.
 
 
-@compared("traffic control '{effect}' on {interface}", parent=VARYING)
+@compared("traffic control '{effect}' on {interface}", parent=NOT_COMPARED)
 class Qdisc(NamedTuple):
     interface: str
     parent: str
@@ -296,7 +312,7 @@ class Qdiscs(NamedTuple):
 # What the guest agent of Google Cloud does with the addresses of load balancers.
 
 
-@compared("guest agent", SymptomTopic.RESOURCES, forwards="adds local routes", routes=VARYING)
+@compared("guest agent", SymptomTopic.RESOURCES, forwards="adds local routes", routes=NOT_COMPARED)
 class GuestAgent(NamedTuple):
     """The guest agent of Google Cloud. Elsewhere, the fields have their defaults."""
 

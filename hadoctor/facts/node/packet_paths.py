@@ -296,7 +296,7 @@ def _packet_path(
         node.nodeid,
         route,
         port,
-        node.nodeid in running.joined,
+        node.nodeid in running.member_ids,
         arrived,
         passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
         knet.accepted if knet else None,
@@ -327,7 +327,7 @@ def _packet_path(
         ),
         any(flow.target == running.group for flow in addressed),
         bool(knet and knet.answered),
-        "" if node.nodeid in running.joined else _other_transport(addressed, capture, running),
+        "" if node.nodeid in running.member_ids else _other_transport(addressed, capture, running),
     )
 
 
@@ -366,7 +366,9 @@ def _is_misdirected(flow: Flow, port: int, bound_ports: set[int] | None) -> bool
 def _must_leave(route: Route, running: RunningMap, traffic: Traffic, knet: Exchange | None) -> bool:
     """Returns whether corosync must have sent packets on this route that the capture would show."""
     # knet counts its pings. A udpu node that is alone keeps contacting all other nodes.
-    sending = knet.sent > 0 if knet else running.transport == "udpu" and len(running.joined) == 1
+    sending = (
+        knet.sent > 0 if knet else running.transport == "udpu" and len(running.member_ids) == 1
+    )
     return sending and _would_be_captured(route, traffic)
 
 

@@ -10,7 +10,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import varying
+from hadoctor.facts.compared import never_compared
 from hadoctor.facts.kinds import CollectionTime, PacemakerFile
 from hadoctor.facts.node.cluster import (
     ClusterState,
@@ -49,7 +49,7 @@ class CopyState(Enum):
     UNKNOWN = "unknown"
 
 
-@varying
+@never_compared
 class ReplicaReport(NamedTuple):
     """The state of the copy of the data on one node, with the evidence."""
 
@@ -63,7 +63,7 @@ class ReplicaReport(NamedTuple):
     line: str = ""
 
 
-@varying
+@never_compared
 class ReplicaReports(NamedTuple):
     """What the services on a node say about their replicas."""
 
@@ -189,6 +189,7 @@ def read_replications(
             asked = {report.node: report for report in reports if report.resource == instances.id}
             copies = reader.copies([node.name for node in cluster.nodes], asked)
             recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
+            # `at_work` means that Pacemaker is still starting or stopping resources.
             settling = cluster.at_work or (recent and now > 0)
             replications[instances.id] = Replication(instances.id, reader.kind, copies, settling)
     return Replications(replications)
@@ -374,7 +375,7 @@ def _drbd_fence(pacemaker: Pacemaker, resource: Resource) -> tuple[str, str] | N
     """Returns the ID of DRBD's fencing constraint for a resource, and the only node that it allows."""
     for location in pacemaker.locations:
         if location.id.startswith(DRBD_FENCE_PREFIX) and (
-            location.element.get("rsc") == resource.top.id
+            location.element.get("rsc") == resource.outermost.id
         ):
             for expression in location.element.walk():
                 if (expression.get("attribute"), expression.get("operation")) == ("#uname", "ne"):

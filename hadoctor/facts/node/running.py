@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, SymptomTopic, compared
+from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.network import Sockets
 from hadoctor.model.address import parse
@@ -76,7 +76,7 @@ def _comparable_settings(keys: dict[str, str]) -> dict[str, str]:
 @compared(
     "running corosync",
     SymptomTopic.NETWORK | SymptomTopic.DAEMONS,
-    keys=Field("{}", read=_comparable_settings),
+    keys=Field("{}", convert=_comparable_settings),
 )
 class RunningMap(NamedTuple):
     """The cmap of the running corosync: its keys with their values as text, without statistics (services,
@@ -104,7 +104,7 @@ class RunningMap(NamedTuple):
         )
 
     @property
-    def joined(self) -> frozenset[int]:
+    def member_ids(self) -> frozenset[int]:
         """Returns the IDs of the current members."""
         return frozenset(member.nodeid for member in self.members if member.status == "joined")
 
@@ -224,7 +224,7 @@ def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Int
     by_name = {interface.name: interface for interface in interfaces.interfaces}
     by_link = {}
     for link, text in member.addresses.items() if member is not None else ():
-        local = interfaces.own(parse(text))
+        local = interfaces.find_address(parse(text))
         if local is not None and local.interface in by_name:
             by_link[link] = by_name[local.interface]
     return by_link
@@ -250,7 +250,7 @@ class Voter(NamedTuple):
 
 @compared(
     "quorum",
-    whole=VARYING,
+    other_fields=NOT_COMPARED,
     provider="provider",
     quorate=STATE,
     expected=Field("expected votes", Nature.STATE),
@@ -427,7 +427,7 @@ def running_configuration(
     values that the daemon does not show."""
     changed = _compare_keys(corosync, running, sockets)
     stored = _with_running_values(corosync, changed) if changed else corosync
-    if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:
+    if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.uses_votequorum:
         return stored
     # A reload stores these options in the cmap, but votequorum keeps its old behaviour. The flags of
     # corosync-quorumtool show which values are really in effect.

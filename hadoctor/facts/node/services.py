@@ -7,7 +7,15 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, SymptomTopic, compared, varying
+from hadoctor.facts.compared import (
+    NOT_COMPARED,
+    STATE,
+    Field,
+    Nature,
+    SymptomTopic,
+    compared,
+    never_compared,
+)
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note
 
@@ -24,7 +32,7 @@ class Override(NamedTuple):
     """The line, such as `LimitNOFILE=12`. A value that may hold a secret is left out."""
 
 
-@varying
+@never_compared
 class Blocker(NamedTuple):
     """A unit that keeps another one from starting."""
 
@@ -72,16 +80,16 @@ def _permanent_drop_ins(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
 
 @compared(
     "unit {name}",
-    whole=VARYING,
+    other_fields=NOT_COMPARED,
     state=Field("at boot", topic=SymptomTopic.NONE),
     active=Field("state", Nature.STATE),
-    drop_ins=Field("drop-in {}", read=_permanent_drop_ins),
+    drop_ins=Field("drop-in {}", convert=_permanent_drop_ins),
     path="file",
     kill_mode="KillMode",
     send_sigkill="SendSIGKILL",
-    stop_seconds=Field("TimeoutStopSec", read=_format_limit),
-    start_seconds=Field("TimeoutStartSec", read=_format_limit),
-    memory_max=Field("MemoryMax", read=_format_limit),
+    stop_seconds=Field("TimeoutStopSec", convert=_format_limit),
+    start_seconds=Field("TimeoutStartSec", convert=_format_limit),
+    memory_max=Field("MemoryMax", convert=_format_limit),
     overrides=Field(),
 )
 class Service(NamedTuple):
@@ -232,7 +240,7 @@ def log_note(origin: str, line: str, otherwise: str = "before it exited") -> Not
     meaning = explain_message(line)
     return Note(
         evidence(origin, strip_log_prefix(line)),
-        f"{meaning.says}; {meaning.do}" if meaning else otherwise,
+        f"{meaning.sentence}; {meaning.next_step}" if meaning else otherwise,
     )
 
 
@@ -259,7 +267,7 @@ def unit_of(services: Services | Unknown, name: str) -> Service | None:
     return None if isinstance(services, Unknown) else services.get(name)
 
 
-@compared(topic=SymptomTopic.DAEMONS, systemd=VARYING)
+@compared(topic=SymptomTopic.DAEMONS, systemd=NOT_COMPARED)
 class Services(NamedTuple):
     services: tuple[Service, ...] = ()
     """The installed services."""
@@ -274,7 +282,7 @@ class Services(NamedTuple):
 # knows what it has started. Processes in containers and other process namespaces do not count.
 
 
-@compared("process {name}", whole=STATE, pid=VARYING, state=VARYING)
+@compared("process {name}", other_fields=STATE, pid=NOT_COMPARED, state=NOT_COMPARED)
 class Process(NamedTuple):
     """A running daemon. `name` is the kernel's name for it, truncated to 15 characters
     (`pacemaker-contr`)."""
@@ -297,7 +305,7 @@ class Process(NamedTuple):
         return DAEMONS.get(self.name) or TRUNCATED_NAMES.get(self.name, self.name)
 
 
-@compared(topic=SymptomTopic.DAEMONS, whole=VARYING, processes=STATE)
+@compared(topic=SymptomTopic.DAEMONS, other_fields=NOT_COMPARED, processes=STATE)
 class Stack(NamedTuple):
     """The running daemons of the cluster stack, and those of other cluster software such as keepalived."""
 
@@ -328,7 +336,7 @@ class Stack(NamedTuple):
         return self.process("sbd")
 
     @property
-    def missing(self) -> tuple[str, ...]:
+    def missing_daemons(self) -> tuple[str, ...]:
         """Returns the daemons that pacemakerd should have started but that are not running. It works only
         for Pacemaker 2 and later, as the daemons of 1.1 have other names."""
         running = {process.name for process in self.processes}
@@ -424,7 +432,9 @@ UNIT_TYPES = ("service", "socket", "timer", "path")
 
 
 @compared(
-    topic=SymptomTopic.RESOURCES, states=Field("unit {}, at boot", partial=True), active=VARYING
+    topic=SymptomTopic.RESOURCES,
+    states=Field("unit {}, at boot", may_be_incomplete=True),
+    active=NOT_COMPARED,
 )
 class UnitFiles(NamedTuple):
     """Services, sockets, timers and paths that may belong to a resource, with their states in
@@ -458,7 +468,7 @@ class Restarting(NamedTuple):
     """The unit's own file."""
 
 
-@varying
+@never_compared
 class Restarts(NamedTuple):
     units: tuple[Restarting, ...] = ()
     """The units that are running."""

@@ -143,11 +143,11 @@ class FloatingAddress:
         return self.resource.param("iflabel")
 
     @property
-    def depends(self) -> bool:
+    def depends_on_rule(self) -> bool:
         """Returns whether a `<rule>` of the configuration decides one of the parameters, so that its value
         is unknown."""
         return any(
-            resource.own_params.depends(name)
+            resource.own_params.depends_on_rule(name)
             for resource in self.resource.lineage
             if resource.own_params.conditional
             for name in ("ip", "cidr_netmask", "netmask", "nic", "iflabel")
@@ -192,7 +192,7 @@ def _find_floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...
         for service in pacemaker.services
         if is_agent(service, "ocf:heartbeat:IPaddr2")
     )
-    return tuple(address for address in candidates if not address.depends)
+    return tuple(address for address in candidates if not address.depends_on_rule)
 
 
 def dotted_mask_length(text: str) -> int | None:

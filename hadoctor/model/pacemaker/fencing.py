@@ -70,11 +70,11 @@ class FenceDevice:
 
     def param(self, name: str) -> Setting | None:
         """Returns a parameter; None if it is not set or depends on a rule."""
-        return None if self.depends(name) else self.resource.param(name)
+        return None if self.depends_on_rule(name) else self.resource.param(name)
 
-    def depends(self, name: str) -> bool:
+    def depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` of the configuration decides the value of a parameter."""
-        return any(resource.own_params.depends(name) for resource in self.resource.lineage)
+        return any(resource.own_params.depends_on_rule(name) for resource in self.resource.lineage)
 
     def text(self, name: str) -> str | None:
         """Returns the value of a parameter; None if it is not set or depends on a rule."""
@@ -98,7 +98,8 @@ class FenceDevice:
 
         It says how the fencer finds out which nodes the device can fence."""
         if any(
-            self.depends(name) for name in ("pcmk_host_check", "pcmk_host_list", "pcmk_host_map")
+            self.depends_on_rule(name)
+            for name in ("pcmk_host_check", "pcmk_host_list", "pcmk_host_map")
         ):
             return None
         configured = self.text("pcmk_host_check")
@@ -134,7 +135,7 @@ class FenceDevice:
     @property
     def may_delay(self) -> bool:
         """Returns whether the device has a delay, or a rule may set one."""
-        return self.delay is not None or any(map(self.depends, DELAY_PARAMETERS))
+        return self.delay is not None or any(map(self.depends_on_rule, DELAY_PARAMETERS))
 
     def _is_nonzero_delay(self, name: str, text: str) -> bool:
         """Returns whether `text`, as the value of the parameter `name`, delays fencing by at least one
@@ -180,7 +181,7 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
     """Returns the device's timeout for the configured fencing action, or else the cluster's."""
     off = setting_text(pacemaker.property("fencing-action")) in ("off", "poweroff")
     name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
-    if device.depends(name):
+    if device.depends_on_rule(name):
         return DeviceTimeout(name, None, None, is_device_parameter=True)
     if (parameter := device.param(name)) is not None:
         text = setting_text(parameter)

@@ -76,7 +76,7 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
         waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
         if (
             waived
-            or resource.own_params.depends(requirement.waived_by)
+            or resource.own_params.depends_on_rule(requirement.waived_by)
             or any(map(clone.meta_depends_on_rule, names))
         ):
             continue

@@ -29,13 +29,13 @@ class NodeNames:
         }
         """The nodes that run corosync. The keys are their names in lower case, the values their names as
         written."""
-        self.knows_all_nodes = pacemaker.whole and bool(self.members)
+        self.knows_all_nodes = pacemaker.is_complete and bool(self.members)
         """Whether `members` certainly holds all nodes that run corosync."""
         if corosync is not None and corosync.reads_nodelist:
             named, unnamed = corosync_names(corosync)
             for key, listed in named.items():
                 self.members.setdefault(key, listed.label)
-            self.knows_all_nodes = self.knows_all_nodes or (pacemaker.whole and not unnamed)
+            self.knows_all_nodes = self.knows_all_nodes or (pacemaker.is_complete and not unnamed)
         self.remote: dict[str, str] = {}
         """Remote nodes and guests."""
         self._bundles = [

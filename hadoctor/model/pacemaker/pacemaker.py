@@ -59,7 +59,7 @@ class Pacemaker:
         is_partial: bool = False,
         is_fully_parsed: bool = True,
         has_legacy_schema: bool = False,
-        hidden: HiddenParts = HiddenParts.NOTHING,
+        hidden_parts: HiddenParts = HiddenParts.NOTHING,
     ) -> None:
         self.configuration = configuration
         self.target = target
@@ -74,7 +74,7 @@ class Pacemaker:
         missing."""
         self.has_legacy_schema = has_legacy_schema
         """Whether Pacemaker translates the CIB from a schema before 3.0 when it reads it."""
-        self.hidden = hidden
+        self.hidden_parts = hidden_parts
         """The parts that the text does not show, if it is the output of pcs."""
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
@@ -90,7 +90,7 @@ class Pacemaker:
         return self.configuration.source
 
     @property
-    def whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Returns whether the model holds the whole configuration, so that anything missing is really
         missing."""
         return self.is_fully_parsed and not self.is_partial
@@ -163,7 +163,11 @@ class Pacemaker:
     def rule_dependent_setting(self, name: str) -> Setting | None:
         """Returns the first setting of a cluster property if a `<rule>` decides its value; otherwise
         None."""
-        names = [spelling for spelling in self.spellings(name) if self.properties.depends(spelling)]
+        names = [
+            spelling
+            for spelling in self.spellings(name)
+            if self.properties.depends_on_rule(spelling)
+        ]
         return next((setting for setting in self.properties.all if setting.name in names), None)
 
     @cached_property
@@ -199,7 +203,7 @@ class Pacemaker:
             return None
         setting = self.fencing_enabled_setting
         if setting is None:
-            return True if self.whole else None
+            return True if self.is_complete else None
         # An invalid value counts as the default, which is true.
         return values.boolean(setting.value or "") is not False
 
@@ -270,7 +274,7 @@ class Pacemaker:
                 members.setdefault(tag.id, tuple(reference.id for reference in tag.all("obj_ref")))
         return members
 
-    def named(self, name: str) -> tuple[Resource, ...]:
+    def resources_named(self, name: str) -> tuple[Resource, ...]:
         """Returns the resources that `name` stands for in a constraint: a resource, the members of a tag,
         or the resources that use a template."""
         resource = self.resources.get(name)
@@ -377,7 +381,7 @@ class Sample(Pacemaker):
             is_partial=original.is_partial,
             is_fully_parsed=original.is_fully_parsed,
             has_legacy_schema=original.has_legacy_schema,
-            hidden=original.hidden,
+            hidden_parts=original.hidden_parts,
         )
         self._whole = original
         """The full configuration. References are resolved there, as their targets may have been left

@@ -44,7 +44,7 @@ def bans(pacemaker: Pacemaker, nodes: Iterable[str]) -> Bans:
             role = (member.role or "started").lower()
             if role != "started":
                 continue
-            for resource in pacemaker.named(member.name):
+            for resource in pacemaker.resources_named(member.name):
                 by_node = by_resource.setdefault(resource.id, {})
                 for node in banned:
                     by_node.setdefault(node, location)
@@ -136,7 +136,7 @@ def _exclusive_to_other_nodes(pacemaker: Pacemaker, node_names: Collection[str])
             ids = {
                 resource.id
                 for member in location.members()
-                for resource in pacemaker.named(member.name)
+                for resource in pacemaker.resources_named(member.name)
             }
             limited |= ids
             if (location.node or "").lower() in node_names:
@@ -171,7 +171,7 @@ def make_exclusion_test(
     )
 
     def is_excluded(resource: Resource) -> bool:
-        if resource.top.kind == "bundle" or len(excluded) > MAX_BANNED_RESOURCES:
+        if resource.outermost.kind == "bundle" or len(excluded) > MAX_BANNED_RESOURCES:
             return True
         if any(owner.id in reserved for owner in resource.lineage):
             return True
@@ -192,7 +192,9 @@ def constrained_resources(pacemaker: Pacemaker, *kinds: type[Colocation] | type[
     for constraint in pacemaker.constraints:
         if isinstance(constraint, kinds):
             for member in constraint.members():
-                ids.update(resource.top.id for resource in pacemaker.named(member.name))
+                ids.update(
+                    resource.outermost.id for resource in pacemaker.resources_named(member.name)
+                )
     return ids
 
 
@@ -246,7 +248,11 @@ def _resolve_pairs(
             # A colocation yields the follower first, but an order yields the leader first.
             as_follower, as_leader = pair[::-1] if isinstance(constraint, Order) else pair
             follower, leader = find(as_follower.name), find(as_leader.name)
-            if follower is not None and leader is not None and follower.top is not leader.top:
+            if (
+                follower is not None
+                and leader is not None
+                and follower.outermost is not leader.outermost
+            ):
                 yield ConstraintPair(constraint, follower, leader, as_follower, as_leader)
 
 
@@ -277,16 +283,18 @@ def placed_by_service_state(pacemaker: Pacemaker) -> set[str]:
         names = {part.get("attribute") or part.get("score-attribute") or "#" for part in parts}
         if any(not name.startswith(("#", "ping", "ethmonitor")) for name in names - ignored):
             ids.update(
-                resource.top.id
+                resource.outermost.id
                 for member in location.members()
-                for resource in pacemaker.named(member.name)
+                for resource in pacemaker.resources_named(member.name)
             )
     return ids
 
 
 def sibling_primitives(resource: Resource) -> list[Resource]:
     """Returns the other primitives in the same top-level resource."""
-    return [primitive for primitive in resource.top.primitives() if primitive.id != resource.id]
+    return [
+        primitive for primitive in resource.outermost.primitives() if primitive.id != resource.id
+    ]
 
 
 def is_complete_configuration(pacemaker: Pacemaker) -> bool:
@@ -294,11 +302,11 @@ def is_complete_configuration(pacemaker: Pacemaker) -> bool:
 
     That is true for a whole configuration. It is also assumed for a partial one that has both properties
     and resources, as such commands usually set up a new cluster."""
-    if pacemaker.whole:
+    if pacemaker.is_complete:
         return True
     # The assumption below is not for pcs. Its output is partial only if it hides statements, and for its
     # commands collect/inputs/pacemaker.py has already judged this when it set `is_partial`.
-    if HiddenParts.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
+    if HiddenParts.STATEMENTS in pacemaker.hidden_parts or pacemaker.notation == "pcs":
         return False
     nonempty = {part.tag for part in pacemaker.configuration.children if part.children}
     return (

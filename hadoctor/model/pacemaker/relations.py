@@ -59,7 +59,7 @@ def _top_level_resources(
     for constraint in constraints:
         for member in constraint.members():
             for resource in resolve(member.name):
-                by_id.setdefault(resource.top.id, resource.top)
+                by_id.setdefault(resource.outermost.id, resource.outermost)
     return by_id.values()
 
 
@@ -153,7 +153,7 @@ def make_name_resolver(pacemaker: Pacemaker) -> NameResolver:
     resources resolves to none."""
 
     def resolve(name: str) -> tuple[Resource, ...]:
-        resources = pacemaker.named(name)
+        resources = pacemaker.resources_named(name)
         return resources if len(resources) <= MAX_TAG_MEMBERS else ()
 
     return resolve
@@ -467,7 +467,7 @@ def mandatory_dependencies(pacemaker: Pacemaker) -> dict[str, list[MandatoryDepe
         *_order_dependencies(pacemaker),
         *_colocation_dependencies(pacemaker),
     ):
-        for resource in pacemaker.named(name):
+        for resource in pacemaker.resources_named(name):
             by_resource.setdefault(resource.id, []).append(dependency)
     return by_resource
 
@@ -538,7 +538,7 @@ def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
             for owner in todo.pop().lineage
             for dependency in dependencies.get(owner.id, ())
             if dependency.relation != "apart"
-            for other in pacemaker.named(dependency.other)
+            for other in pacemaker.resources_named(dependency.other)
             for primitive in other.primitives()
         )
         new = [primitive for primitive in dict.fromkeys(needed) if primitive not in found]

@@ -62,7 +62,7 @@ class Resource:
         self.parent = parent
         self.lineage: tuple[Resource, ...] = (self, *parent.lineage) if parent else (self,)
         """The resource itself, then its parent, and so on up to the top-level resource."""
-        self.top: Resource = self.lineage[-1]
+        self.outermost: Resource = self.lineage[-1]
         """The top-level resource that contains this resource, or the resource itself."""
         self.clone: Resource | None = parent.clone if parent else None
         """The clone or bundle that is or contains this resource, if there is one."""
@@ -171,10 +171,10 @@ class Resource:
 
     def meta_depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` of the configuration decides the value of a meta attribute."""
-        if self._defaults.depends(name):
+        if self._defaults.depends_on_rule(name):
             return True
         return any(
-            resource.own_meta.depends(name)
+            resource.own_meta.depends_on_rule(name)
             for resource in self.lineage
             if resource.own_meta.conditional
         )

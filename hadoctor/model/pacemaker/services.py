@@ -222,12 +222,14 @@ def floating_addresses_by_service(pacemaker: Pacemaker) -> dict[str, list[Floati
     by_top: dict[str, list[FloatingAddress]] = {}
     for address in floating_addresses(pacemaker):
         if address.literal and not (address.is_lvs_real_server or address.literal.loopback):
-            by_top.setdefault(address.resource.top.id, []).append(address)
+            by_top.setdefault(address.resource.outermost.id, []).append(address)
     addresses = {top: list(own) for top, own in by_top.items()}
     resolve = make_name_resolver(pacemaker)
     for colocation in pacemaker.colocations:
         for pair in constraint_pairs(colocation) if (colocation.score or 0) > 0 else ():
-            first, second = ({part.top.id for part in resolve(member.name)} for member in pair)
+            first, second = (
+                {part.outermost.id for part in resolve(member.name)} for member in pair
+            )
             for top, other in (*product(first, second), *product(second, first)):
                 # A group with an address of its own is reached there.
                 if top not in by_top:
@@ -481,7 +483,7 @@ class StorageStack:
         one; None if there is no such pair.
 
         DRBD provides a disk only in the promoted role, so it counts only if `promoted` is true."""
-        if upper.top is lower.top:
+        if upper.outermost is lower.outermost:
             return None
         user, disk = self._users.get(upper.id), self._volumes.get(lower.id)
         if disk is None and promoted:
@@ -510,7 +512,7 @@ def _is_local_filesystem(filesystem: Resource) -> bool:
         return False
     device, fstype = filesystem.param("device"), filesystem.param("fstype")
     if any(
-        resource.own_params.depends(name)
+        resource.own_params.depends_on_rule(name)
         for resource in filesystem.lineage
         for name in ("device", "fstype")
     ):

@@ -94,7 +94,7 @@ class AttributeSets:
         """Returns whether a rule affects any value."""
         return bool(self._maybe)
 
-    def depends(self, name: str) -> bool:
+    def depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` decides the value of `name`, so that it cannot be known from the
         text."""
         return name in self._maybe

@@ -106,7 +106,7 @@ def _compute_timeouts(pacemaker: Pacemaker, resource: Resource) -> Iterator[Acti
     seen = set()
     unknown = _has_unknown_operations(pacemaker, resource)
     for operation in _known_operations(pacemaker, resource):
-        if operation.enabled and not operation.meta.depends("timeout"):
+        if operation.enabled and not operation.meta.depends_on_rule("timeout"):
             if operation.name in _NON_RECURRING_ACTIONS and (
                 operation.name in seen or cached_interval(operation.interval, pacemaker.target)
             ):
@@ -135,7 +135,7 @@ def _action_timeout(
     text = None if operation is None else operation.get("timeout")
     source, default = "op", None
     if text is None:
-        if pacemaker.op_defaults.depends("timeout"):
+        if pacemaker.op_defaults.depends_on_rule("timeout"):
             return None
         setting = pacemaker.op_defaults.get("timeout")
         text = None if setting is None else setting.value
@@ -363,7 +363,7 @@ def _meta_settings(
     rule are left out."""
     by_pair: dict[int, tuple[Setting, list[Resource]]] = {}
     default = pacemaker.rsc_defaults.get(name)
-    if default is not None and not pacemaker.rsc_defaults.depends(name):
+    if default is not None and not pacemaker.rsc_defaults.depends_on_rule(name):
         by_pair[id(default.pair)] = (default, [])
     for resource in pacemaker.services:
         setting = resource.meta(name)

@@ -344,7 +344,7 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         )
         errors = [hit for hit in hits if hit not in failures and hit.severity is Severity.ERROR]
         failed = [item.node for item in rsc.failures] + [count.node for count in rsc.counts]
-        nodes = [node for node in dict.fromkeys(failed) if node in state.sure]
+        nodes = [node for node in dict.fromkeys(failed) if node in state.online_names]
         if not cures or not nodes or errors:
             continue
         lasting = [
@@ -466,7 +466,9 @@ def clear_fencing(context: Context, state: ClusterState, devices: FenceDevices) 
         return
     nodes = {node.name for node in state.nodes}
     good = {rsc.id for rsc in by_resource(state) if rsc.nodes and not (rsc.failures or rsc.counts)}
-    usable = {entry.node for entry in devices.coverage if good & set(entry.devices)} & state.sure
+    usable = {
+        entry.node for entry in devices.coverage if good & set(entry.devices)
+    } & state.online_names
     for cure in context.findings:
         target = cure.finding.data.target if isinstance(cure.finding.data, FailedFencing) else ""
         others = [

@@ -77,7 +77,9 @@ def correct_routes(
     context: Context, interfaces: Interfaces | Unknown, cluster: ClusterContext
 ) -> Repairs:
     for route, cures in context.by_data(Route):
-        local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
+        local = (
+            None if isinstance(interfaces, Unknown) else interfaces.find_address(parse(route.own))
+        )
         yield context.procedure(
             f"route packets to {route.peer} over link {route.link}",
             _CONSOLE_ONLY,
@@ -187,7 +189,7 @@ def remove_duplicate_address(
     for reported in context.findings:
         text = reported.finding.at.text.strip()
         literal = parse(text)
-        local = interfaces.own(literal)
+        local = interfaces.find_address(literal)
         if local is not None:
             device = local.interface
             yield context.procedure(

@@ -109,7 +109,7 @@ class ClusterContext(NamedTuple):
             names = names or [node.label for node in conf.nodes]
             local = local or name_in_file
             device = device or bool(conf.votes.device)
-        joined = frozenset() if isinstance(running, Unknown) else running.joined
+        joined = frozenset() if isinstance(running, Unknown) else running.member_ids
         missing = tuple(n.name for n in listed if n.nodeid not in joined)
         sbd = not isinstance(stack, Unknown) and stack.sbd is not None
         state = ClusterState("") if isinstance(cluster, Unknown) else cluster

@@ -159,7 +159,7 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
         inputs = [
             (
                 f"{origin.path}: {origin.tool} of {origin.node}, collected"
-                f" {format_date(origin.taken, origin.zone)}"
+                f" {format_date(origin.collected_at, origin.zone)}"
             )
             for origin in used_origins(diagnosis)
         ]
@@ -242,7 +242,9 @@ def _survival_statements(cluster: DrawnCluster) -> Iterator[Piece]:
     if verdict is None or verdict.unchecked or pacemaker is None:
         return
     never = [
-        down.resource for down in verdict.never if not pacemaker.resources[down.resource].passive
+        down.resource
+        for down in verdict.always_down
+        if not pacemaker.resources[down.resource].passive
     ]
     fatal = [loss.node for loss in verdict.losses if loss.down]
     unknown = [loss.node for loss in verdict.losses if loss.unchecked]

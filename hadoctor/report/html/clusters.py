@@ -56,7 +56,7 @@ class DrawnCluster(NamedTuple):
         state = self.state
         if state is None or self.has_problem:
             return bool(self.observers)
-        all_nodes_ready = all(node.steady and not node.standby for node in state.nodes)
+        all_nodes_ready = all(node.is_steady_member and not node.standby for node in state.nodes)
         # `unfit` has the failed first probes, which keep a resource off a node.
         return not (all_nodes_ready and state.quorate) or bool(
             state.failures or state.fail_counts or state.unfit
@@ -103,7 +103,7 @@ def clusters_of(subjects: Sequence[Subject]) -> Iterator[DrawnCluster]:
     """Yields the clusters of a run: first those of saved nodes, then those that are only known from
     files."""
     nodes = [subject for subject in subjects if subject.language == NODE]
-    files = [subject for subject in subjects if subject.whole]
+    files = [subject for subject in subjects if subject.is_whole_configuration]
     for peers in _group_peers(nodes):
         observers = sorted(peers, key=_reliability, reverse=True)
         node_files = [file for file in files if file.saved == observers[0].saved]
@@ -242,7 +242,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
         for resource in state.resources
         if resource.around == "bundle" and resource.nodes
     }
-    online_nodes = state.sure
+    online_nodes = state.online_names
     cells: dict[str, Cells] = {}
     for copies in by_resource(state):
         name, first = copies.id, copies.first
@@ -259,7 +259,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
             for node in instance.nodes:
                 host = hosts.get(node, node)
                 marks[host] = _mark(instance) if host in online_nodes else Mark.UNKNOWN
-        idle = Mark.DOWN if copies.wanted else Mark.STOPPED
+        idle = Mark.DOWN if copies.should_run else Mark.STOPPED
         cells[name] = Cells(marks, None if marks else idle)
     return cells
 
@@ -432,7 +432,7 @@ def _sort_resources(
     prerequisites: dict[Resource, list[Resource]] = {}
     dependents: dict[Resource, list[Resource]] = {}
     for dependency in dependencies:
-        dependent, primary = dependency.dependent.top, dependency.primary.top
+        dependent, primary = dependency.dependent.outermost, dependency.primary.outermost
         # `_dependencies` yields the orders first, so an order wins against a colocation in the other
         # direction.
         if dependency.line and dependent not in prerequisites.get(primary, ()):

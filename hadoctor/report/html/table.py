@@ -225,7 +225,7 @@ def membership(cluster: DrawnCluster, columns: Mapping[str, NodelistNode | None]
             note = tag("b", words, class_="error") if lost else ""
             cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
         yield _membership_row(f"link {link}", corosync.transport, cells)
-    if corosync.votes.counted:
+    if corosync.votes.uses_votequorum:
         votes = (tag("td", str(node.votes)) if node else EMPTY_CELL for node in columns.values())
         yield _membership_row("votes", _quorum(corosync.votes), votes)
 
@@ -312,7 +312,7 @@ def caption(view: View, cluster: DrawnCluster) -> Html:
             caveat = " It has no quorum, so resources may be running on nodes that it cannot see."
         return tag("p", f"As {name} sees it.", caveat)
     if loss is None:
-        never = cluster.verdict.never if cluster.verdict else ()
+        never = cluster.verdict.always_down if cluster.verdict else ()
         return join(tag("p", "Predicted with all nodes online."), _down_list(never))
     counts = (
         (sum(mark in cells.nodes.values() for cells in view.cells.values()), words)

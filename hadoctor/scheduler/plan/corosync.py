@@ -56,7 +56,7 @@ def predict(
     if script := pcs_script(new):
         source, unknown = apply_script(script, state.file)
         plan = plan._replace(unknown=unknown)
-    if source is None or not (script or new.whole):
+    if source is None or not (script or new.is_whole_configuration):
         return plan._replace(unknown=("the change is only a part of a corosync.conf",))
     plan = plan._replace(text=source)
     if why := rejection(source.data, target):
@@ -252,7 +252,7 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
         all_facts = [
             subject.facts
             for subject in current.subjects
-            if subject.language == COROSYNC and subject.whole
+            if subject.language == COROSYNC and subject.is_whole_configuration
         ]
     else:
         nodes = all_facts = [member.facts for member in current.snapshots.members]
@@ -282,8 +282,8 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
         before = ClusterBeforeChange(first_file, () if stopped else first_file.nodes, stopped)
         return CorosyncState(first_file, tuple(file for file, _ in files), before, proxmox=proxmox)
     # Each daemon is (configuration, cmap, quorum state). Take the one that sees the most members.
-    file, running, quorum = max(daemons, key=lambda daemon: len(daemon[1].joined))
-    joined = running.joined
+    file, running, quorum = max(daemons, key=lambda daemon: len(daemon[1].member_ids))
+    joined = running.member_ids
     members = tuple(
         node for node in file.nodes if not joined or node.nodeid is None or node.nodeid in joined
     )
@@ -415,7 +415,7 @@ def _step_quorum(
     """Returns the quorum of `members`, whose daemons were started with `started` and have reloaded `file`.
 
     `device` says whether the quorum device votes. Returns None if there are no votes to count."""
-    if not file.votes.counted or not file.nodes:
+    if not file.votes.uses_votequorum or not file.nodes:
         return None
     node_votes, device = sum(node.votes for node in members), device and bool(members)
     count = count_votes(file, node_votes, device=device, members=len(members), started=started)

@@ -53,7 +53,7 @@ class Verdict(NamedTuple):
     """Why there is no verdict."""
     nodes: tuple[str, ...] = ()
     """The nodes that are online at the start."""
-    never: tuple[DownResource, ...] = ()
+    always_down: tuple[DownResource, ...] = ()
     """Resources that are down even with all nodes online."""
     losses: tuple[Loss, ...] = ()
     """One per node; empty if nothing runs that could be lost."""

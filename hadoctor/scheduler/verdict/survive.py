@@ -30,7 +30,7 @@ from hadoctor.facts.node.applications import (
 )
 from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
 from hadoctor.facts.node.replication import DataCopy, Replications
-from hadoctor.facts.reasons import Question, Reasons
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.model.cib.load import (
     SCHEMA_NAMES,
@@ -162,7 +162,7 @@ class _LossSimulator:
             self.configuration.path,
             f"{CRM_SIMULATE} {version}".strip(),
             nodes=self.nodes,
-            never=never_running,
+            always_down=never_running,
             losses=tuple(losses),
             assumed=tuple(self._assumptions(initial, before)),
             placement=self._placement(before.state),
@@ -211,7 +211,7 @@ class _LossSimulator:
     def _explain_down(
         self, down_resources: StoppedResources, after: Transition, lost: str = "", cause: str = ""
     ) -> tuple[DownResource, ...]:
-        def search(questions: Sequence[Question]) -> Reasons:
+        def search(questions: Sequence[WhyDownQuestion]) -> Reasons:
             from hadoctor.scheduler.why.search import find_reasons
 
             # The search for reasons gets only a quarter of the remaining time, as simulating the other
@@ -387,7 +387,7 @@ def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:
         if nodes > 2:
             return "every node has one vote (no corosync.conf given)"
         return None
-    if not corosync.votes.counted:
+    if not corosync.votes.uses_votequorum:
         return "the remaining nodes have quorum: corosync.conf does not configure votequorum"
     if corosync.votes.device:
         return "the quorum device is available and votes for the remaining nodes"
@@ -401,7 +401,7 @@ def quorum_after_loss(
 
     `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
     them. `absent` are the nodes that were already offline."""
-    if corosync is None or not corosync.votes.counted:
+    if corosync is None or not corosync.votes.uses_votequorum:
         return RemainingQuorum(nodes > 1)
     gone = [corosync_names(corosync)[0].get(name.lower()) for name in (lost, *absent)]
     total = corosync.votes.node_votes if corosync.nodes else nodes
@@ -426,7 +426,7 @@ def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
     """Returns one verdict for each Pacemaker configuration.
 
     The nodes of a cluster have copies of the same configuration, so duplicates are simulated only once."""
-    subjects = [subject for subject in subjects if subject.whole]
+    subjects = [subject for subject in subjects if subject.is_whole_configuration]
     results: list[Verdict] = []
     seen: set[str] = set()
     for corosync, subject in pair_configurations(subjects):
@@ -457,7 +457,7 @@ def _prepare_configuration(subject: Subject, partner: Subject | None) -> Configu
         return Verdict(path, unchecked="these are commands, not a whole configuration")
     if not file.accepted:
         return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
-    if not pacemaker.whole:
+    if not pacemaker.is_complete:
         return Verdict(path, unchecked="this is only a part of a configuration")
     if command := _missing_output_command(pacemaker):
         return Verdict(
@@ -477,9 +477,11 @@ def _prepare_configuration(subject: Subject, partner: Subject | None) -> Configu
 def _missing_output_command(pacemaker: Pacemaker) -> str:
     """Returns the command that shows what the scheduler needs and `pcs config` leaves out; empty if nothing
     is missing."""
-    if HiddenParts.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
+    if HiddenParts.CAPACITIES in pacemaker.hidden_parts and pacemaker.property(
+        "placement-strategy"
+    ):
         return "pcs node utilization"
-    if HiddenParts.NODE_ATTRIBUTES not in pacemaker.hidden:
+    if HiddenParts.NODE_ATTRIBUTES not in pacemaker.hidden_parts:
         return ""
     names = [
         *attribute_readers(pacemaker),
@@ -498,7 +500,11 @@ def _current_locations(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple
     Stickiness keeps resources where they are, which may not be where they would first start."""
     state = subject.facts.get(ClusterState)
     for resource in state.resources if isinstance(state, ClusterState) else ():
-        if len(resource.nodes) == 1 and not resource.copied and resource.id in pacemaker.resources:
+        if (
+            len(resource.nodes) == 1
+            and not resource.is_clone_instance
+            and resource.id in pacemaker.resources
+        ):
             yield resource.id, resource.nodes[0]
 
 
@@ -572,6 +578,7 @@ class _TakeoverChecker:
 
     def failover(self, lost: str, before: Transition) -> Failover:
         cluster = self.cluster
+        # `at_work` means that Pacemaker is still starting or stopping resources.
         if cluster.at_work or cluster.maintenance or not (cluster.dc and cluster.quorate):
             return Failover(
                 lost, unchecked=("the cluster is busy, in maintenance or without quorum",)
@@ -608,7 +615,7 @@ class _TakeoverChecker:
     def _targets(self, loss: Loss) -> Iterator[TakeoverTarget]:
         for resource, nodes, promoted in loss.placement:
             before, configured = self.now[resource], self.pacemaker.resources[resource]
-            if before.nodes and not configured.is_fencing and configured.top.kind != "bundle":
+            if before.nodes and not configured.is_fencing and configured.outermost.kind != "bundle":
                 for node in nodes:
                     if node not in before.nodes or node in {*promoted} - {*before.promoted}:
                         yield TakeoverTarget(resource, node, node in before.nodes)
@@ -650,10 +657,11 @@ class _TakeoverChecker:
         cluster, needed = self.cluster, self._needed(name)
         ids = {owner.id for resource in needed for owner in resource.lineage}
         others = [node for node in cluster.nodes if node.name != lost and node.type == "member"]
-        if any(not node.steady or node.standby or node.maintenance for node in others):
+        if any(not node.is_steady_member or node.standby or node.maintenance for node in others):
             return OutageCause.CLUSTER
         if any(all((copy.score or 0) <= 0 for copy in some) for some in self._replicas(name, lost)):
             return OutageCause.REPLICATION
+        # `unfit` has the failed first probes, which keep a resource off a node.
         failed = [failure.resource for failure in (*cluster.failures, *cluster.unfit)]
         failed += (count.resource for count in cluster.fail_counts)
         if not ids.isdisjoint(map(without_instance_number, failed)):

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, NodeState, without_instance_number
-from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question
+from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, WhyDownQuestion
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -369,7 +369,7 @@ def explain_resource_without_scheduler(
 ) -> WhyAnswer:
     resource, placement = pacemaker.resources[name], idle_outcome(state).now
     text, word = f"'{name}' {describe_placement(resource, placement)}", "running"
-    down = [Question(id_) for id_ in primitive_ids(resource) if id_ not in placement]
+    down = [WhyDownQuestion(id_) for id_ in primitive_ids(resource) if id_ not in placement]
     if down:
         word = "stopped"
     elif not is_placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
@@ -380,7 +380,7 @@ def explain_resource_without_scheduler(
             if is_placed(Goal(Aim.PROMOTED, name), pacemaker, placement)
             else "unpromoted"
         )
-        down = [Question(primitive_ids(resource)[0], promoted=True)] * (word == "unpromoted")
+        down = [WhyDownQuestion(primitive_ids(resource)[0], promoted=True)] * (word == "unpromoted")
     if down:
         text += f": {DownExplainer(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (

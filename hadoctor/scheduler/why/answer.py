@@ -205,20 +205,20 @@ def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     ties: dict[str, list[list[Resource]]] = {}
     for constraint in (*pacemaker.orders, *pacemaker.colocations):
         tied = [
-            resource.top
+            resource.outermost
             for member in constraint.members()
-            for resource in pacemaker.named(member.name)
+            for resource in pacemaker.resources_named(member.name)
         ]
         for resource in tied:
             ties.setdefault(resource.id, []).append(tied)
     goal_resource = pacemaker.resources.get(goal.resource)
-    remotes = [primitive.top for primitive in pacemaker.primitives if remote_name(primitive)]
+    remotes = [primitive.outermost for primitive in pacemaker.primitives if remote_name(primitive)]
     distance_by_id: dict[str, int] = {}
     seen: set[int] = set()
     distance = 0
     # A breadth-first search from the goal's resource, then from the remote nodes. `seen` has the
     # constraints that were followed, by the identity of their lists of resources.
-    for frontier in ([goal_resource.top] if goal_resource else [], remotes):
+    for frontier in ([goal_resource.outermost] if goal_resource else [], remotes):
         while frontier := [top for top in dict.fromkeys(frontier) if top.id not in distance_by_id]:
             distance_by_id.update(
                 (member.id, distance) for top in frontier for member in top.walk()
@@ -259,7 +259,7 @@ def _with_implicit_links(
             (other, resource)
             for resource in named
             for other in mentioned
-            if other.top is resource.top
+            if other.outermost is resource.outermost
         ]
         # The factor is about a sibling of a resource that was mentioned before, so their group is the tie.
         if relatives and not any(
@@ -338,7 +338,7 @@ def describe_placement(resource: Resource, placement: NodesByResource) -> str:
 
 
 def is_available(node: NodeState) -> bool:
-    return node.steady and not (node.standby or node.maintenance or node.health == "red")
+    return node.is_steady_member and not (node.standby or node.maintenance or node.health == "red")
 
 
 def is_placed(goal: Goal, pacemaker: Pacemaker, placement: NodesByResource) -> bool:

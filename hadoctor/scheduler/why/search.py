@@ -14,7 +14,7 @@ from itertools import islice
 from xml.etree.ElementTree import ParseError, fromstring, tostring
 
 from hadoctor.facts.node.shell import Shell
-from hadoctor.facts.reasons import Question, Reason, Reasons, SchedulerAnswer
+from hadoctor.facts.reasons import Reason, Reasons, SchedulerAnswer, WhyDownQuestion
 from hadoctor.model.cib.load import SCHEMA_NAMES, first_release_with_schema, schema_version
 from hadoctor.model.pacemaker.relations import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
@@ -370,7 +370,7 @@ class _GoalSearch:
         down = (
             resource
             for resource in named
-            if resource.top is not goal_resource.top and not nodes_of(resource, current)
+            if resource.outermost is not goal_resource.outermost and not nodes_of(resource, current)
         )
         return [
             *[resource for resource in down if nodes_of(resource, outcome.after)][:2],
@@ -423,8 +423,8 @@ class CibSimulator:
             self._root = fromstring(situation.cib)
         except (ParseError, ValueError) as error:
             raise SchedulerError(f"the CIB is not valid XML: {error}") from None
-        if situation.taken:
-            self._root.attrib.setdefault("execution-date", str(int(situation.taken)))
+        if situation.collected_at:
+            self._root.attrib.setdefault("execution-date", str(int(situation.collected_at)))
         self._adapt_to_release()
         self._base = CibDraft(deepcopy(self._root))
         self.cluster = ClusterView(
@@ -500,12 +500,15 @@ MAX_FACTORS = 6
 
 
 def find_reasons(
-    scheduler: Scheduler, situation: Situation, questions: Sequence[Question], lost_node: str = ""
+    scheduler: Scheduler,
+    situation: Situation,
+    questions: Sequence[WhyDownQuestion],
+    lost_node: str = "",
 ) -> Reasons:
     """Answers the questions in order, until a limit is reached.
 
     `lost_node` is a node that the reader already knows to be lost or in standby."""
-    answers: dict[Question, SchedulerAnswer] = {}
+    answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
     runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
     try:
         search = Search(scheduler, situation, runs=runs)

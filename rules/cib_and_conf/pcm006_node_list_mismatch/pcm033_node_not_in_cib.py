@@ -75,7 +75,7 @@ from . import comparable_node_lists
 )
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     node_lists = comparable_node_lists(corosync, pacemaker)
-    if node_lists is None or not pacemaker.whole:
+    if node_lists is None or not pacemaker.is_complete:
         return
     renamed = [node_lists.renamed(name) for name in node_lists.cib]
     missing = [

@@ -49,7 +49,7 @@ from hadoctor.thing import resources
 
 @rule("CON014", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
 def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole:
+    if not pacemaker.is_complete:
         return
     pings_by_attribute = ping_resources(pacemaker)
     for name, readers in attribute_readers(pacemaker).items():

@@ -46,8 +46,8 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON015", severity=Severity.INFO)
 def connectivity_unused(pacemaker: Pacemaker) -> Findings:
-    uses = attribute_readers(pacemaker) if pacemaker.whole else {}
-    for name, resource in ping_resources(pacemaker).items() if pacemaker.whole else ():
+    uses = attribute_readers(pacemaker) if pacemaker.is_complete else {}
+    for name, resource in ping_resources(pacemaker).items() if pacemaker.is_complete else ():
         if not uses.get(name):
             yield Finding(
                 f"'{resource.id}' sets the node attribute '{name}', but no rule uses it",

@@ -47,7 +47,7 @@ from hadoctor.thing import resources
 
 @rule("CON016", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
 def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole:
+    if not pacemaker.is_complete:
         return
     uses = attribute_readers(pacemaker)
     for name, resource in ping_resources(pacemaker).items():

@@ -47,7 +47,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 @rule("CON017", severity=Severity.INFO, finds=Condition.PING_UNRELIABLE)
 def single_ping_host(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.whole:
+    if not pacemaker.is_complete:
         return
     uses = attribute_readers(pacemaker)
     for name, resource in ping_resources(pacemaker).items():

@@ -54,7 +54,11 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
     for route in routes.routes:
         # `route.why` is the kernel's reason why there is no route; it is empty if there is one.
         if route.why:
-            local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
+            local = (
+                None
+                if isinstance(interfaces, Unknown)
+                else interfaces.find_address(parse(route.own))
+            )
             # With a full-length netmask, the kernel adds no route for the address.
             host_mask = local is not None and local.length == BITS[local.literal.family]
             mask = f" ({route.own} has the netmask /{local.length})" if local and host_mask else ""

@@ -60,7 +60,7 @@ def wrong_interface(
             continue
         strict = not isinstance(sysctls, Unknown) and sysctls.strict(route.expected)
         peer = cmap.owner(route.peer_in_nodelist)
-        lost = peer is not None and peer.nodeid not in cmap.joined
+        lost = peer is not None and peer.nodeid not in cmap.member_ids
         yield Finding(
             f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"
             f" {route.expected}",

@@ -12,7 +12,7 @@ from hadoctor.source import Span
 
 def disks_by_node(peers: Peers) -> dict[Peer, frozenset[str]]:
     """Returns the names of the disks on each node whose settings are known."""
-    configured = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
+    configured = {peer: frozenset(file.sbd.devices) for peer, file in peers.with_fact(SbdFile)}
     # Without a file there are no disks; a file that was not readable may name some.
     return configured | {
         member: frozenset() for member in peers.members if not member.facts.applies_to(SbdFile)

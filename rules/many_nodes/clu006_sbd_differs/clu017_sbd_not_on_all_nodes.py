@@ -48,7 +48,7 @@ from .._sides import format_groups, group_by_value, group_locations
     advice="enable sbd on the other nodes, then restart the cluster services there: systemctl enable sbd",
 )
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
-    units = [(peer, services.get("sbd")) for peer, services in peers.each(Services)]
+    units = [(peer, services.get("sbd")) for peer, services in peers.with_fact(Services)]
     known = [
         (peer, unit is not None and unit.enabled)
         for peer, unit in units

@@ -62,7 +62,7 @@ def sbd_disks_differ(peers: Peers) -> Findings:
     names = disks_by_node(peers)
     if not any(names.values()):
         return
-    files, headers = dict(peers.each(SbdFile)), dict(peers.each(SbdDisks))
+    files, headers = dict(peers.with_fact(SbdFile)), dict(peers.with_fact(SbdDisks))
     spans = {peer: setting_span(peer, files.get(peer), "SBD_DEVICE") for peer in names}
     uuids = {
         peer: peer_uuids

@@ -47,7 +47,7 @@ from . import disks_by_node, setting_span
 def sbd_watchdog_differs(peers: Peers) -> Findings:
     if any(disks_by_node(peers).values()):
         return  # The headers of the disks contain the timeout.
-    files = dict(peers.each(SbdFile))
+    files = dict(peers.with_fact(SbdFile))
     groups = group_by_value(
         (peer, f"{file.sbd.watchdog_timeout / 1000:g} s") for peer, file in files.items()
     )

@@ -125,7 +125,7 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
             continue  # NET009, NET003 and NET004 report these.
         if link and corosync.transport != "knet" and corosync.target.since("3.0"):
             continue  # udp and udpu have no such link; TOT012 reports that.
-        if host.interfaces.own(literal) is not None:
+        if host.interfaces.find_address(literal) is not None:
             continue
         if no_ipv6 and literal.family == 6:
             yield Finding(
@@ -137,7 +137,7 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
             )
         else:
             matched = ", found by its name" if by_name else ""
-            same_network = host.interfaces.near(literal)
+            same_network = host.interfaces.in_network_of(literal)
             # udp and udpu look for an interface in the network of the address, and use the address of that
             # interface.
             substitutes = same_network if corosync.transport != "knet" else []
@@ -178,7 +178,7 @@ def _split_addresses(node: NodelistNode, interfaces: Interfaces) -> tuple[list[E
     local, foreign = [], []
     for entry in node.addresses.values():
         literal = parse(entry.text)
-        if interfaces.own(literal):
+        if interfaces.find_address(literal):
             local.append(entry)
         elif isinstance(literal, Literal) and not literal.loopback:  # NET003 reports loopback.
             foreign.append(entry)

@@ -70,7 +70,7 @@ def link_interface_down(
         literal = host.address(entry, corosync.families)
         if not isinstance(literal, Literal) or literal.loopback:
             continue  # NET009, NET003 and NET004 report these.
-        local = interfaces.own(literal)
+        local = interfaces.find_address(literal)
         if local is None:
             continue  # NET031 reports this.
         interface = next(

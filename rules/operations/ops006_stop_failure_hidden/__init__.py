@@ -24,7 +24,11 @@ def operations_with_on_fail(
     for resource in pacemaker.services:
         for operation in resource.operations:
             text = operation.get("on-fail")
-            if id(operation.element) in seen or operation.meta.depends("on-fail") or text is None:
+            if (
+                id(operation.element) in seen
+                or operation.meta.depends_on_rule("on-fail")
+                or text is None
+            ):
                 continue
             seen.add(id(operation.element))
             yield resource, operation, text

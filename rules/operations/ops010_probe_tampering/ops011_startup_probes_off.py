@@ -42,7 +42,7 @@ def startup_probes_off(pacemaker: EachResource) -> Findings:
     setting = pacemaker.property(PROPERTY)
     if setting is None or values.boolean(setting_text(setting)) is not False:
         return
-    if not pacemaker.properties.depends(PROPERTY):
+    if not pacemaker.properties.depends_on_rule(PROPERTY):
         yield Finding(
             f"{PROPERTY} is '{setting.value}': the cluster does not check what already runs on a node",
             setting.at,

@@ -61,7 +61,7 @@ def read_qdevice(corosync: Corosync) -> QuorumDeviceVotes | None:
     """Returns the quorum device, or None if there is none or its votes are unknown."""
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
     votes_entry = corosync.entry("quorum.device.votes")
-    if not votes.counted or not votes.device or model is None:
+    if not votes.uses_votequorum or not votes.device or model is None:
         return None
     if votes_entry is None and not corosync.absent("quorum.device.votes"):
         return None

@@ -58,8 +58,12 @@ def clone_not_interleaved(pacemaker: Pacemaker) -> Findings:
         if order.mode != "Mandatory":
             continue
         for first_member, then_member in islice(order.pairs(), MAX_PAIRS):
-            for earlier in (resource.top for resource in pacemaker.named(first_member.name)):
-                for later in (resource.top for resource in pacemaker.named(then_member.name)):
+            for earlier in (
+                resource.outermost for resource in pacemaker.resources_named(first_member.name)
+            ):
+                for later in (
+                    resource.outermost for resource in pacemaker.resources_named(then_member.name)
+                ):
                     if (
                         later.id not in seen
                         and earlier.id != later.id

@@ -57,7 +57,7 @@ def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
         ):
             continue
         other = by_device.setdefault(name, resource)
-        if other is resource or other.top.id == resource.top.id or device is None:
+        if other is resource or other.outermost.id == resource.outermost.id or device is None:
             continue
         other_device = other.param("device")
         yield Finding(

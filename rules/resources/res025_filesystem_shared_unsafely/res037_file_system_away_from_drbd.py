@@ -50,7 +50,7 @@ from . import file_systems, fstype_of
 @rule("RES037", severity=Severity.ERROR)
 def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
     replicas = [service for service in pacemaker.services if is_agent(service, "ocf:linbit:drbd")]
-    if not replicas or not pacemaker.whole:
+    if not replicas or not pacemaker.is_complete:
         return
     tied = constrained_resources(pacemaker, Colocation)
     for resource in file_systems(pacemaker):
@@ -62,7 +62,7 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
             or is_passive(resource)
         ):
             continue
-        if resource.top.id not in tied and fstype_of(resource) in LOCAL_FILE_SYSTEMS:
+        if resource.outermost.id not in tied and fstype_of(resource) in LOCAL_FILE_SYSTEMS:
             yield Finding(
                 f"'{resource.id}' is on '{device.value}' but has no colocation with the promoted DRBD",
                 device.at,

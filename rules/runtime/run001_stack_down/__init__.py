@@ -32,7 +32,7 @@ def not_running_finding(
     services: Services | Unknown,
     why: str,
     *,
-    more: str = "",
+    message_suffix: str = "",
     remedy: str = "",
     start: str = "",
     notes: tuple[Note, ...] = (),
@@ -40,7 +40,7 @@ def not_running_finding(
 ) -> Finding:
     """Returns the finding that the daemon `name` is not running, with what systemd knows about it.
 
-    `more` is appended to the message. `remedy` replaces the advice to start the daemon. `start` is the
+    `message_suffix` is appended to the message. `remedy` replaces the advice to start the daemon. `start` is the
     service to start, if that starts this daemon as well. `logged` holds the last log lines of the
     daemon."""
     unit = None if isinstance(services, Unknown) or not services.systemd else services.get(name)
@@ -60,9 +60,9 @@ def not_running_finding(
         state = _describe_state(unit, cause_logged=bool(quote_best_line(logged)))
         notes = (*(notes or log_notes(unit)), *_drop_in_notes(unit))
     if summary := quote_best_line(logged):
-        more += f"; {'that unit' if unit and unit.blockers else 'it'} logged {summary}"
+        message_suffix += f"; {'that unit' if unit and unit.blockers else 'it'} logged {summary}"
     return Finding(
-        f"{name} is not running{state}{more}",
+        f"{name} is not running{state}{message_suffix}",
         at=at,
         why=why,
         notes=notes,
@@ -75,7 +75,7 @@ def not_running_finding(
 def reported_down_finding(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
     """Returns the finding for a daemon that only systemd or a tool reports as down, because the processes
     are unknown."""
-    finding = not_running_finding(name, daemons.services, why, more=more)
+    finding = not_running_finding(name, daemons.services, why, message_suffix=more)
     tool = daemons.complaint(name)
     if tool is None or daemons.services.get(name):
         return finding
@@ -144,6 +144,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.out_of_memory:
         advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
         return f"{advice}; " + sh("then: systemctl start -- {}", start)
+    # `sub` is systemd's SubState.
     if unit is not None and unit.active == "activating" and unit.sub != "auto-restart":
         return sh("wait, or see what it is doing: systemctl status -- {}", name)
     if unit is not None and unit.failed_requirements:

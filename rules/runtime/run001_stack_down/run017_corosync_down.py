@@ -89,7 +89,7 @@ def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unk
             "corosync",
             services,
             why,
-            more=", but pacemakerd still runs" if stack.pacemaker else "",
+            message_suffix=", but pacemakerd still runs" if stack.pacemaker else "",
             notes=tuple(_start_failure_notes(log)),
             logged=log.failed_exit.lines if isinstance(log, Log) and log.failed_exit else (),
             start="pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync",

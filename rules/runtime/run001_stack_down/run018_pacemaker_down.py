@@ -80,4 +80,4 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         if any(process.name in DAEMONS for process in stack.processes):
             detail += ", but its subdaemons still run"
         why = "the node is a member, but runs and monitors no resources"
-        yield not_running_finding("pacemaker", services, why, more=detail)
+        yield not_running_finding("pacemaker", services, why, message_suffix=detail)

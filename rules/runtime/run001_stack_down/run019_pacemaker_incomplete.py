@@ -54,12 +54,12 @@ from hadoctor.thing import daemon
     advice="find out why they ended: journalctl -u pacemaker -n 50",
 )
 def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings:
-    if stack.configured and stack.corosync is not None and stack.missing:
-        missing = ", ".join(stack.missing)
+    if stack.configured and stack.corosync is not None and stack.missing_daemons:
+        missing = ", ".join(stack.missing_daemons)
         finding = Finding(
             f"pacemakerd runs without {missing}",
             at=evidence("/proc", f"no process {missing}"),
             why="the node cannot do its part in the cluster",
-            about=tuple(map(daemon, stack.missing)),
+            about=tuple(map(daemon, stack.missing_daemons)),
         )
         yield with_last_lines(finding, unit_of(services, "pacemaker"))

@@ -93,7 +93,7 @@ def qdevice_without_certificates(
             "corosync-qdevice",
             services,
             "the quorum device gives this node no vote",
-            more=f"; there are no certificates in {NSSDB}",
+            message_suffix=f"; there are no certificates in {NSSDB}",
             remedy="get the certificates: corosync-qdevice-net-certutil -Q, or copy the folder from"
             " another node",
         )

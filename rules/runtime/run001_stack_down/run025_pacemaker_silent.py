@@ -60,7 +60,7 @@ def pacemaker_silent(
     stack: Stack, cluster: ClusterState | Unknown, services: Services | Unknown
 ) -> Findings:
     pacemakerd = stack.pacemaker
-    if pacemakerd is None or stack.missing or stack.corosync is None:
+    if pacemakerd is None or stack.missing_daemons or stack.corosync is None:
         return
     unit = unit_of(services, "pacemaker")
     suspended = any(process.stopped for process in stack.processes) or (unit and unit.frozen)

@@ -14,4 +14,4 @@ CMAPCTL = "corosync-cmapctl"
 
 def is_alone(corosync: Corosync, running: RunningMap) -> bool:
     """Returns whether this node is the only member, although the nodelist has more nodes."""
-    return len(running.joined) == 1 < len(corosync.nodes)
+    return len(running.member_ids) == 1 < len(corosync.nodes)

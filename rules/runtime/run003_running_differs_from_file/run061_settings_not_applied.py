@@ -146,7 +146,9 @@ def _moved_nodes(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
     return tuple(
         known.name
         for known in running.nodes
-        if running.joined and known.nodeid not in running.joined and written.get(known.nodeid)
+        if running.member_ids
+        and known.nodeid not in running.member_ids
+        and written.get(known.nodeid)
         if written[known.nodeid].isdisjoint(running.addresses(known).values())
     )
 

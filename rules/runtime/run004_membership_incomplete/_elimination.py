@@ -125,7 +125,7 @@ class MissingNodeFacts(NamedTuple):
         A node that is only missing because of another one is left out."""
         running, names = self.running, {peer.name for peer in absent}
         peers = {
-            node.name: node.nodeid in running.joined
+            node.name: node.nodeid in running.member_ids
             for node in running.nodes
             if node != running.local_node
         }

@@ -118,14 +118,16 @@ def _unconnected(device: QdeviceState, unit: Service | None, log: Log | Unknown)
     meaning = next(filter(None, map(explain_message, lines)), None)
     server_port = parse_unsigned(device.host.rpartition(":")[2])
     reason = (
-        meaning.says if meaning and meaning.name != "qnetd-unreachable" else device.state.lower()
+        meaning.sentence
+        if meaning and meaning.name != "qnetd-unreachable"
+        else device.state.lower()
     )
     finding = Finding(
         f"the quorum device {device.host} gives no vote: {reason}",
         at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
         notes=tuple(note._replace(text="from the log of corosync-qdevice") for note in notes),
         why="the cluster survives fewer failures than planned",
-        fix=guided(meaning.do) if meaning else None,
+        fix=guided(meaning.next_step) if meaning else None,
         about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
     )
     return finding if meaning else finding.quoting("it", quote_best_line(error_lines(lines)))

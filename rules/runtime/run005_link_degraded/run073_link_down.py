@@ -65,7 +65,7 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
     running, knet, rings = health
     # RUN029 reports nodes that are not members. All links to them are down.
     members = [
-        link for link in knet.links if link.nodeid in (running.joined or knet.connected_nodeids)
+        link for link in knet.links if link.nodeid in (running.member_ids or knet.connected_nodeids)
     ]
     up = [member.nodeid for member in members if member.connected and member.enabled]
     for link in sorted({member.link for member in members}):
@@ -119,7 +119,7 @@ def _unanswered_pings(ring_number: int, running: RunningMap, pings: Pings | Unkn
 
     They show which node is missing on the ring, which corosync 2 does not say."""
     results = () if isinstance(pings, Unknown) else pings.pings
-    members = {running.name(nodeid) for nodeid in running.joined}
+    members = {running.name(nodeid) for nodeid in running.member_ids}
     alive = {ping.node for ping in results if ping.answered} & members
     return [
         ping

@@ -95,7 +95,7 @@ def _predecessor(running: RunningMap) -> list[str]:
         and isinstance(address := parse(member.addresses.get(0, "")), Literal)
     }
     if (
-        addresses.keys() != running.joined
+        addresses.keys() != running.member_ids
         or running.local_nodeid not in addresses
         or len(addresses) < 2
     ):

@@ -20,10 +20,10 @@ from hadoctor.facts.node.cluster import (
 )
 from hadoctor.facts.reasons import (
     STATE_ATTRIBUTES,
-    Question,
     Reasons,
     WaitFinder,
     WantedState,
+    WhyDownQuestion,
     related_resources,
 )
 from hadoctor.finding import Fix, Severity, guided
@@ -45,7 +45,9 @@ def is_explainable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     if not cluster.unshown:
         return True
     in_status = {instances.id for instances in by_resource(cluster) if instances.first.role}
-    complete = pacemaker.whole and in_status == {primitive.id for primitive in pacemaker.primitives}
+    complete = pacemaker.is_complete and in_status == {
+        primitive.id for primitive in pacemaker.primitives
+    }
     return complete and "nodes" not in cluster.unshown
 
 
@@ -65,13 +67,17 @@ def find_not_started(
     candidates = [
         instances
         for id_, instances in stopped.items()
-        if instances.wanted and not {id_, roots[id_]} & reported
+        if instances.should_run and not {id_, roots[id_]} & reported
     ]
     return rate_stopped(cluster, pacemaker, reasons, candidates)
 
 
 def _is_down_after_failure(instances: Instances) -> bool:
-    return instances.wanted and not instances.nodes and bool(instances.failures or instances.banned)
+    return (
+        instances.should_run
+        and not instances.nodes
+        and bool(instances.failures or instances.banned)
+    )
 
 
 def rate_stopped(
@@ -95,7 +101,7 @@ def rate_stopped(
     out_of_service = (
         instances
         for instances in by_resource(cluster)
-        if _is_down_after_failure(instances) or not instances.wanted
+        if _is_down_after_failure(instances) or not instances.should_run
     )
     # The sets in which a resource has failed, or is disabled or unmanaged.
     partly_out = {
@@ -111,16 +117,18 @@ def rate_stopped(
             continue
         related_set, answer = (
             related_set_of[instances.id],
-            reasons.of(Question(instances.id, bool(instances.nodes))),
+            reasons.of(WhyDownQuestion(instances.id, bool(instances.nodes))),
         )
         is_uncertain = (
-            related_set in unsettled or related_set in partly_out or resource.top.kind == "bundle"
+            related_set in unsettled
+            or related_set in partly_out
+            or resource.outermost.kind == "bundle"
         )
         # The resource may be about to start: the scheduler says so, or it names no obstacle while the set
         # is unsettled.
         if (is_uncertain and answer.starts) or (related_set in unsettled and not answer.reasons):
             continue
-        if purpose := wanted.purpose(Question(instances.id, bool(instances.nodes))):
+        if purpose := wanted.purpose(WhyDownQuestion(instances.id, bool(instances.nodes))):
             yield StoppedResource(instances, Severity.INFO, purpose)
         elif is_uncertain or (
             not wanted.purposes.get(related_set)

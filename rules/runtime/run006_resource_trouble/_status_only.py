@@ -77,7 +77,7 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
         failed = any(instance.failed for instance in resource.instances)
         # Other rules report resources that somebody has stopped or demoted, or that have failed.
         if (
-            resource.wanted
+            resource.should_run
             and not (demoted or failed)
             and (resource.unpromoted or not (resource.failures or resource.counts))
         ):
@@ -98,7 +98,9 @@ def obstacle_to_devices(cluster: ClusterState) -> str:
     online = [node for node in cluster.nodes if node.online]
     # With no-quorum-policy=ignore, resources run without quorum. So missing quorum is only an obstacle if
     # nothing runs.
-    running = any(cluster.sure.intersection(resource.nodes) for resource in cluster.resources)
+    running = any(
+        cluster.online_names.intersection(resource.nodes) for resource in cluster.resources
+    )
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.dc and "dc" not in cluster.unshown:
         return "there is no designated controller"

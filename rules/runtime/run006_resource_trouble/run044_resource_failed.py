@@ -40,7 +40,7 @@ Never. After correcting the cause, clean up the failure of this one resource.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, stopped_resources
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import DownExplainer, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
@@ -125,10 +125,10 @@ def _notes_by_resource(
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for name in stopped:
         # `element_ids` are those of the constraints, tickets and settings that keep it down.
-        if any(reason.element_ids for reason in reasons.of(Question(name)).reasons):
-            text = f"it starts nowhere: {explanation.why(Question(name))}"
+        if any(reason.element_ids for reason in reasons.of(WhyDownQuestion(name)).reasons):
+            text = f"it starts nowhere: {explanation.why(WhyDownQuestion(name))}"
             notes[name] = [Note(crm_mon_evidence(f'id="{name}" role="Stopped"'), text)]
     for name, root in explanation.waiting.root_blockers(stopped).items():
-        if name != root and stopped[name].wanted:
+        if name != root and stopped[name].should_run:
             notes.setdefault(root, []).append(waiting_note(explanation.waiting, name))
     return notes

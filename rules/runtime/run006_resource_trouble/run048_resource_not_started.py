@@ -54,7 +54,7 @@ from hadoctor.facts.node.cluster import (
     without_instance_number,
 )
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import DownExplainer, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -112,7 +112,7 @@ def _stopped_finding(
         for failure in cluster.unfit
         if without_instance_number(failure.resource) == instances.id
     ]
-    query = Question(instances.id)
+    query = WhyDownQuestion(instances.id)
     confirmed = reasons.of(query).reasons
     if failed_probes:
         detail, why = (

@@ -90,7 +90,7 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
         ):
             continue
         # The failed probe is harmless if the configuration keeps the resource off that node anyway.
-        if instances.wanted and not make_exclusion_test(pacemaker, {failure.node.lower()})(
+        if instances.should_run and not make_exclusion_test(pacemaker, {failure.node.lower()})(
             resource
         ):
             finding = Finding(

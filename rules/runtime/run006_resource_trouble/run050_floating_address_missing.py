@@ -86,7 +86,7 @@ def floating_address_missing(
 ) -> Findings:
     own_name = cluster.name_of(running.local_nodeid)
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if own_name is None or own_name not in cluster.sure or cluster.at_work:
+    if own_name is None or own_name not in cluster.online_names or cluster.at_work:
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}
     busy = {without_instance_number(name) for name in cluster.pending}
@@ -94,7 +94,7 @@ def floating_address_missing(
         instances = by_id.get(vip.resource.id)
         if vip.literal is None or vip.is_lvs_real_server or vip.resource.clone or instances is None:
             continue
-        has_address = vip.literal.loopback or interfaces.own(vip.literal) is not None
+        has_address = vip.literal.loopback or interfaces.find_address(vip.literal) is not None
         started_here = instances.nodes == (own_name,) and instances.first.role.lower() == "started"
         cluster_knows = instances.id in busy or instances.failures or instances.first.failed
         if has_address or cluster_knows or not started_here:

@@ -64,7 +64,7 @@ def waits_for_fencing(cluster: ClusterState) -> Findings:
         waiting = [
             instances.id
             for instances in by_resource(cluster)
-            if instances.nodes == (lost.name,) and instances.wanted and not instances.is_fencing
+            if instances.nodes == (lost.name,) and instances.should_run and not instances.is_fencing
         ]
         if waiting:
             are = "is" if len(waiting) == 1 else "are"

@@ -44,7 +44,7 @@ clone dbs db meta promotable=true
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
-from hadoctor.facts.reasons import DownExplainer, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES
@@ -76,7 +76,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
     ]
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for instances, severity, purpose in rate_stopped(cluster, pacemaker, reasons, demoted):
-        query = Question(instances.id, promoted=True)
+        query = WhyDownQuestion(instances.id, promoted=True)
         explained = bool(reasons.of(query).reasons)
         roots = explanation.waiting.root_blockers(
             [instances.id, *(other.id for other in all_instances if not other.nodes)]
@@ -95,7 +95,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
 
 def _should_be_promoted(instances: Instances, pacemaker: Pacemaker) -> bool:
     resource = pacemaker.resources.get(instances.id)
-    if resource is None or not instances.wanted:
+    if resource is None or not instances.should_run:
         return False
     settings = map(resource.meta, ("target-role", "promoted-max", "master-max"))
     return not any(

@@ -45,7 +45,7 @@ order data-first Optional: data web
 """
 
 from hadoctor.facts.node.cluster import ClusterState, by_resource
-from hadoctor.facts.reasons import DownExplainer, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
@@ -73,13 +73,15 @@ def waits_for_stopped_resource(
     waiting: dict[str, list[str]] = {}
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for name, root in explanation.waiting.root_blockers(down).items():
-        if down[name].wanted and down[root].stopped:
+        if down[name].should_run and down[root].stopped:
             waiting.setdefault(root, []).append(name)
     for root, names in waiting.items():
         yield Finding(
             f"{quoted(names)} cannot run while '{root}' is stopped",
             at=crm_mon_evidence(f'id="{names[0]}" role="Stopped"'),
-            why="; ".join(f"{name}: {explanation.why(Question(name))}" for name in names[:3]),
+            why="; ".join(
+                f"{name}: {explanation.why(WhyDownQuestion(name))}" for name in names[:3]
+            ),
             fix=guided(f"start '{root}' by removing its target-role"),
             about=resources(root, *down[root].first.parents),
         )

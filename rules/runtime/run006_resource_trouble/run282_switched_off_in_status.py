@@ -49,7 +49,7 @@ from .._trouble import crm_mon_evidence
 )
 def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.unshown or (isinstance(pacemaker, Pacemaker) and pacemaker.whole):
+    if not cluster.unshown or (isinstance(pacemaker, Pacemaker) and pacemaker.is_complete):
         return
     if cluster.maintenance or cluster.stopped:
         name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"

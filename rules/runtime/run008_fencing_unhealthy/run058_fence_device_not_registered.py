@@ -62,7 +62,7 @@ from hadoctor.thing import resources
 def fence_device_not_registered(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker
 ) -> Findings:
-    if not cluster.fencing or not pacemaker.whole:
+    if not cluster.fencing or not pacemaker.is_complete:
         return
     # The fencer leaves out devices that a constraint bans from this node, or that are stopped on purpose.
     # So devices that any location constraint may name are skipped.

@@ -45,7 +45,9 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="add a fence device for every node: pcs stonith create",
 )
 def pcs_finds_no_fence_device(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    if cluster.lacks_fence_device and not (isinstance(pacemaker, Pacemaker) and pacemaker.whole):
+    if cluster.lacks_fence_device and not (
+        isinstance(pacemaker, Pacemaker) and pacemaker.is_complete
+    ):
         yield Finding(
             "fencing is enabled, but there is no fence device",
             at=evidence("pcs status", "No stonith devices and stonith-enabled is not false"),

@@ -54,7 +54,7 @@ QUIET_SECONDS = 10.0
 )
 def packets_rejected_logged(log: Log, running: RunningMap | Unknown) -> Findings:
     nodeids = set() if isinstance(running, Unknown) else {node.nodeid for node in running.nodes}
-    all_joined = isinstance(running, RunningMap) and bool(nodeids) and nodeids <= running.joined
+    all_joined = isinstance(running, RunningMap) and bool(nodeids) and nodeids <= running.member_ids
     times = [symptom.last for symptom in log.symptoms if symptom.kind == "key-differs"]
     has_ended = (
         all_joined

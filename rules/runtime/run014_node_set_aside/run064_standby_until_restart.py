@@ -67,7 +67,7 @@ def standby_until_restart(
     # The status does not show whether the state is permanent or ends with a restart. Only the configuration
     # does.
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
+    has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.is_complete or not cluster.unshown)
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:
         for state in ("standby", "maintenance"):
@@ -100,7 +100,7 @@ def standby_until_restart(
 
 
 def _is_in_state(node: NodeState, state: str, cluster: ClusterState) -> bool:
-    if not node.steady or node.type not in ("member", "remote"):
+    if not node.is_steady_member or node.type not in ("member", "remote"):
         return False
     if state == "maintenance":
         return node.maintenance and not cluster.maintenance
@@ -112,7 +112,7 @@ def _is_configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) 
     if isinstance(pacemaker, Unknown):
         return False
     return any(
-        entry.attributes.depends(state)
+        entry.attributes.depends_on_rule(state)
         or ((setting := entry.attributes.get(state)) and boolean(setting.value or "") is True)
         for entry in pacemaker.nodes
         if entry.name == node.name

@@ -63,7 +63,7 @@ def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     excluded = unhealthy_nodes(cluster, pacemaker)
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
     for node in cluster.nodes:
-        if node.steady and node.name in excluded:
+        if node.is_steady_member and node.name in excluded:
             yield Finding(
                 f"the cluster runs no resources on '{node.name}', whose health is {node.health}: {usable_text}",
                 at=evidence(

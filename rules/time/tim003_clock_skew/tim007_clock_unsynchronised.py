@@ -76,11 +76,11 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     no_source_answers = bool(state.sources) and state.reachable == 0
     # chronyd keeps reporting its last source after it has rejected all of them.
     disagree = any(source.mark == "x" for source in state.unselected)
-    if state.follows and not (no_source_answers or disagree) and state.sources != 0:
+    if state.follows_source and not (no_source_answers or disagree) and state.sources != 0:
         return
     grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
     if (
-        not (state.follows or disagree)
+        not (state.follows_source or disagree)
         and state.sources != 0
         and clock.age is not None
         and clock.age < grace_period
@@ -162,7 +162,7 @@ def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Th
     """Returns the interfaces in the networks of the servers, or all working interfaces if the servers are
     behind a router."""
     literals = [address for address in map(parse, servers) if isinstance(address, Literal)]
-    near = [local.interface for literal in literals for local in interfaces.near(literal)]
+    near = [local.interface for literal in literals for local in interfaces.in_network_of(literal)]
     working = (
         nic.name
         for nic in interfaces.interfaces

@@ -54,7 +54,7 @@ ERROR_OFFSET = 5.0
 )
 def clock_wrong(clock: Clock) -> Findings:
     state = clock.state
-    if not clock.running or state is None or not state.follows or state.offset is None:
+    if not clock.running or state is None or not state.follows_source or state.offset is None:
         return
     if abs(state.offset) > TOLERATED_OFFSET:
         direction = "ahead of" if state.offset > 0 else "behind"

@@ -102,4 +102,8 @@ def _blocks_without_votes(corosync: Corosync, unusable: list[AddressUse]) -> Blo
         not corosync.candidates and all(use.node for use in unusable) and bool(corosync.links)
     )
     votes = corosync.votes
-    return Blocks.START if not_in_nodelist and votes.counted and not votes.expected_votes else None
+    return (
+        Blocks.START
+        if not_in_nodelist and votes.uses_votequorum and not votes.expected_votes
+        else None
+    )

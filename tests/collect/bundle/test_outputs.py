@@ -131,7 +131,7 @@ def test_status(change, tmp_path):
     said = subprocess.check_output(CRM_MON, env={**os.environ, "CIB_file": str(file)}, text=True)
     real = read_cluster(parse_xml_output("crm_mon", said))
     now = time.mktime(time.strptime(re.search('last_update time="(.*?)"', said)[1]))
-    collected = node({"cibadmin_-Q": file.read_text()})._replace(taken=now)
+    collected = node({"cibadmin_-Q": file.read_text()})._replace(collected_at=now)
     ours = snapshot_of_bundle(collected, ()).facts[ClusterState]
     assert [one[:6] for one in ours.nodes] == [one[:6] for one in real.nodes]
     assert (ours.dc, ours.resources, ours.fail_counts) == (

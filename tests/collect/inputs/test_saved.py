@@ -55,7 +55,7 @@ NODE = NodeSnapshot(
 
 def test_it_comes_back() -> None:
     node = load(dump(NODE).encode())
-    assert (node.name, node.taken) == ("n1", 1000.5)
+    assert (node.name, node.collected_at) == ("n1", 1000.5)
     assert node.facts == NODE.facts
     assert node.texts.keys() == NODE.texts.keys()
 

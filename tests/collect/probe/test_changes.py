@@ -280,6 +280,8 @@ def test_versions_of_the_cib(tmp_path, monkeypatch):
 def test_files_that_cannot_be_searched(etc, monkeypatch, question, why):
     (etc / "a.conf").touch()
     monkeypatch.setattr(Machine, question, lambda *_: Unknown("late"))
-    found = changes.find_changes(Machine(), EMPTY._replace(taken=time.time()), (), [str(etc)])
+    found = changes.find_changes(
+        Machine(), EMPTY._replace(collected_at=time.time()), (), [str(etc)]
+    )
     assert found.unread["files"] == Unknown(why)
     assert "a.conf" not in str(found.changes)

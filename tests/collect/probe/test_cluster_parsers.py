@@ -90,14 +90,14 @@ def test_map() -> None:
     assert found.keys["totem.version"] == "2"
     assert "secret" not in str(found)
     assert "runtime.services.cfg.0.rx" not in found.keys
-    assert found.joined == {7}
+    assert found.member_ids == {7}
     assert found.name(7) == "alice"
     assert found.name(8) == "node 8"
 
 
 def test_members_of_corosync_2() -> None:
     found = corosync.read_map("runtime.totem.pg.mrp.srp.members.3.status (str) = joined\n")
-    assert found.joined == {3}
+    assert found.member_ids == {3}
 
 
 def test_links() -> None:
@@ -145,13 +145,13 @@ def test_what_resources_are_in() -> None:
     found = pacemaker.read_cluster(root)
     assert found is not None
     first, second = found.resources
-    assert (first.parents, first.around, first.copied, first.nodes) == (
+    assert (first.parents, first.around, first.is_clone_instance, first.nodes) == (
         ("c", "g"),
         "group",
         True,
         ("n1",),
     )
-    assert (second.parents, second.around, second.copied) == (("b",), "bundle", True)
+    assert (second.parents, second.around, second.is_clone_instance) == (("b",), "bundle", True)
 
 
 def test_a_cluster_that_cannot_be_asked() -> None:

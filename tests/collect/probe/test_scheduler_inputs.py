@@ -98,7 +98,7 @@ def test_a_bundle_with_only_inputs(tmp_path):
     (node,) = (one.node for one in read_bundle(str(tmp_path)) if one.name == "node1")
     (change,) = (one for one in node.facts[Changes].changes if one.sort is NodeChangeKind.CIB)
     assert "'erp'" in change.details[0]
-    assert 0 < node.taken - change.time < 900
+    assert 0 < node.collected_at - change.time < 900
 
 
 def test_only_the_latest_inputs_of_a_bundle_are_kept(store, tmp_path, monkeypatch):

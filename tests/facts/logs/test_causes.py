@@ -34,15 +34,15 @@ def test_entries_are_complete():
         assert {*kind.until.split(), *kind.then.split(), *kind.undone.split()} <= set(EVERY), name
         for line, _ in (sample for one in kind.wordings for sample in one.samples if kind.says):
             meant = explain_kind(name, kind.values(line))
-            assert "{" not in meant.says + meant.do
+            assert "{" not in meant.sentence + meant.next_step
             required = re.findall(r"\{(\w+)", re.sub("<<.*?>>", "", kind.says))
             assert set(required) <= {NODE_PLACEHOLDER, *kind.values(line)}, line
 
 
 def test_an_exit_reason_is_explained():
     meant = explain_message("Couldn't unmount /srv/it's, giving up!")
-    assert meant.says.startswith("/srv/it's could not be unmounted")
-    assert "fuser -vm '/srv/it'\"'\"'s'" in meant.do
+    assert meant.sentence.startswith("/srv/it's could not be unmounted")
+    assert "fuser -vm '/srv/it'\"'\"'s'" in meant.next_step
     assert meant.causes == Condition.RESOURCE_DOWN
 
 

@@ -23,7 +23,7 @@ VERDICT = Verdict(
     "a.crm",
     "crm_simulate 2.1.5",
     nodes=("alice", "bob"),
-    never=(DownResource("x", "banned"), DownResource("y", "banned")),
+    always_down=(DownResource("x", "banned"), DownResource("y", "banned")),
     losses=(
         Loss("alice", (Move("g", ("alice",), ("bob",)), Move("db", (), ("bob",), True)), running=3),
         Loss(
@@ -64,7 +64,7 @@ def test_what_has_no_verdict_and_no_subject() -> None:
 
 def test_many_names_are_cut_unless_all_are_wanted() -> None:
     many = VERDICT._replace(
-        never=tuple(DownResource(f"r{n}", "banned") for n in range(20)), losses=()
+        always_down=tuple(DownResource(f"r{n}", "banned") for n in range(20)), losses=()
     )
     (line,) = [line for line in _shown(many) if "never" in line]
     assert line.endswith("r7 and 12 more: banned")

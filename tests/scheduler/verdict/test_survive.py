@@ -23,7 +23,7 @@ from tests.scheduler.verdict.clusters import (
 @pytest.mark.parametrize("nodes", [TWO, THREE], ids=["two nodes", "three nodes"])
 def test_a_sound_cluster_survives_every_loss(nodes: str) -> None:
     verdict = judged(nodes + GROUP + DATABASE + FENCED)
-    assert verdict.never == ()
+    assert verdict.always_down == ()
     assert [loss.node for loss in verdict.losses] == list(verdict.nodes)
     for loss in verdict.losses:
         assert loss.survived
@@ -55,7 +55,7 @@ def test_what_is_banned_everywhere_never_starts() -> None:
     text = THREE + GROUP + FENCED + "primitive x Dummy\n"
     text += "".join(f"location no-{name} x -inf: {name}\n" for name in ("alice", "bob", "carol"))
     verdict = judged(text)
-    assert verdict.never == (
+    assert verdict.always_down == (
         (
             "x",
             "; ".join(f"location 'no-{n}' bans 'x' from {n}" for n in ("alice", "bob", "carol")),
@@ -66,13 +66,13 @@ def test_what_is_banned_everywhere_never_starts() -> None:
 
 def test_a_member_that_cannot_start_keeps_the_rest_of_its_group_down() -> None:
     text = TWO + GROUP + FENCED + "location ban ip rule -inf: defined #uname\n"
-    ((name, why),) = judged(text).never
+    ((name, why),) = judged(text).always_down
     assert name == "site"
     assert "'ban'" in why
     # Each member is banned separately; one that waits for another has that as its reason.
     text = TWO + GROUP + FENCED + "primitive first Dummy meta target-role=Stopped\n"
     text += "order after Mandatory: first web\n"
-    ((name, why), stopped) = judged(text).never
+    ((name, why), stopped) = judged(text).always_down
     assert (name, stopped.resource) == ("web", "first") or (name, stopped.resource) == (
         "first",
         "web",
@@ -82,11 +82,11 @@ def test_a_member_that_cannot_start_keeps_the_rest_of_its_group_down() -> None:
 def test_fencing_without_a_device_starts_nothing() -> None:
     text = TWO + GROUP + "property cluster-infrastructure=corosync stonith-enabled=true"
     verdict = judged(text)
-    ((name, why),) = verdict.never
+    ((name, why),) = verdict.always_down
     assert name == "site"
     assert "there is no fence device" in why
     watchdog = text + " stonith-watchdog-timeout=10s have-watchdog=true\n"
-    assert judged(watchdog).never == ()
+    assert judged(watchdog).always_down == ()
     assert all(loss.survived for loss in judged(watchdog).losses)
 
 
@@ -138,7 +138,7 @@ def test_a_bundle_keeps_a_replica_and_its_address_goes_unmentioned() -> None:
         "bundle web docker image=web replicas=2 network ip-range-start=10.0.0.20 primitive app\n"
     )
     verdict = judged(text)
-    assert verdict.never == ()
+    assert verdict.always_down == ()
     for loss in verdict.losses:
         assert loss.survived
         assert {m.resource for m in loss.moves} <= {"web-docker-0", "web-docker-1"}
@@ -159,13 +159,13 @@ def test_a_promoted_role_that_may_be_on_one_node_only(each_stack) -> None:
 def test_what_is_switched_off_says_so() -> None:
     text = TWO + FENCED + "primitive a Dummy meta target-role=Stopped\n"
     text += "primitive b Dummy meta is-managed=false\n"
-    assert dict(judged(text).never) == {
+    assert dict(judged(text).always_down) == {
         "a": "'a' has target-role=Stopped",
         "b": "'b' has is-managed=false",
     }
     text = TWO + GROUP + FENCED.rstrip() + " maintenance-mode=true\n"
     verdict = judged(text)
-    assert dict(verdict.never) == dict.fromkeys(
+    assert dict(verdict.always_down) == dict.fromkeys(
         ("fence", "site"), "the cluster has maintenance-mode=true"
     )
     assert verdict.losses == ()
@@ -174,7 +174,7 @@ def test_what_is_switched_off_says_so() -> None:
 def test_an_opt_in_cluster_and_one_without_capacity() -> None:
     text = TWO + FENCED.rstrip() + " symmetric-cluster=false\nprimitive a Dummy\n"
     text += "location f fence 0: alice\nlocation f2 fence 0: bob\n"
-    ((name, why),) = judged(text).never
+    ((name, why),) = judged(text).always_down
     assert name == "a"
     assert "symmetric-cluster=false" in why
     text = "node 1: alice utilization cpu=2\nnode 2: bob utilization cpu=1\n" + FENCED.rstrip()
@@ -199,7 +199,7 @@ def test_a_status_counts_instead_of_what_would_be_taken_for_granted() -> None:
         </instance_attributes></transient_attributes></node_state></status></cib>"""
     verdict = judged(text, name="cib.xml")
     assert verdict.nodes == ("alice", "bob")
-    assert verdict.never == ()
+    assert verdict.always_down == ()
     assert "'db' has no promotion score on bob" in down(without("alice", verdict))["db"]
     assert without("bob", verdict).survived
 

@@ -82,7 +82,7 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
     text = "\n".join(lines)
     running = read_map(text)
     has_both_ends = all(any(line.startswith(end) for line in lines) for end in _FIRST_AND_LAST_KEYS)
-    if has_both_ends and running.joined and "|" not in part.command and not has_omissions(part):
+    if has_both_ends and running.member_ids and "|" not in part.command and not has_omissions(part):
         yield PartData(outputs={"corosync-cmapctl": text})
     elif members := tuple(member for member in running.members if member.status):
         # The rules treat a key that the map lacks as not set, so an incomplete map only supplies the

@@ -109,7 +109,9 @@ def _read_cib(part: Part) -> Iterator[PartData]:
     if 0 <= start < end:
         date = re.search(r' execution-date="(\d{1,10})"', part.text)
         text = f"{part.text[start:end]}</cib>\n"
-        yield PartData(taken=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text})
+        yield PartData(
+            collected_at=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text}
+        )
 
 
 CIB_READERS = (

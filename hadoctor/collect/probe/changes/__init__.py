@@ -61,7 +61,7 @@ def find_changes(
 
     `events` are the events from `logged`, if the logs were read already. `roots` are the places to search
     for changed files. `zone` is the time zone of a bundle, in seconds east of UTC."""
-    since, text = node.taken - LOOKBACK_SECONDS, node.texts.get(CIB)
+    since, text = node.collected_at - LOOKBACK_SECONDS, node.texts.get(CIB)
     stored = text.data if isinstance(text, NodeText) else b""
     facts = _cib_facts(node)
     pacemaker = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
@@ -102,20 +102,23 @@ def find_changes(
         if change in latest
     )
     origins = (
-        *_setting_origins(facts, versions, node.taken),
-        *cib.attribute_origins(events, node.taken),
+        *_setting_origins(facts, versions, node.collected_at),
+        *cib.attribute_origins(events, node.collected_at),
         *cib.stop_origins(node, events, boot or 0.0),
     )
     return Changes(
-        tuple(kept), tuple(find_onsets(node, stored, events)), node.taken, unread, origins
+        tuple(kept), tuple(find_onsets(node, stored, events)), node.collected_at, unread, origins
     )
 
 
 def find_setting_origins(world: World, node: NodeSnapshot) -> Changes:
     """Returns only the origins of temporary settings, for a node without trouble, whose files and logs are
     not searched."""
-    versions = cib.read_versions(world, node.taken - LOOKBACK_SECONDS)
-    return Changes(now=node.taken, origins=_setting_origins(_cib_facts(node), versions, node.taken))
+    versions = cib.read_versions(world, node.collected_at - LOOKBACK_SECONDS)
+    return Changes(
+        now=node.collected_at,
+        origins=_setting_origins(_cib_facts(node), versions, node.collected_at),
+    )
 
 
 def _setting_origins(
@@ -224,7 +227,7 @@ def find_onsets(node: NodeSnapshot, cib_xml: bytes, events: Sequence[Event]) -> 
         )
     if isinstance(running, RunningMap):
         for member in running.nodes:
-            if member.nodeid not in running.joined:
+            if member.nodeid not in running.member_ids:
                 yield from _missing_node_onset(member, events)
     elif isinstance(cluster, ClusterState):
         offline = {node.name for node in cluster.nodes if not node.online}

@@ -176,7 +176,7 @@ def _affected_things(
         for name in sorted(names | {key.name} if key.section == "resources" else names):
             inside = (
                 member.id
-                for resource in (pacemaker.named(name) if pacemaker else ())
+                for resource in (pacemaker.resources_named(name) if pacemaker else ())
                 for member in resource.walk()
             )
             yield from thing.resources(name, *inside)

@@ -55,7 +55,7 @@ def change_clues() -> dict[str, int]:
 
 def read_change_events(world: World, node: NodeSnapshot) -> list[Event]:
     """Reads the events about changes from the node's journal or log files."""
-    log, since = node.facts.get(Log), int(node.taken - LOOKBACK_SECONDS)
+    log, since = node.facts.get(Log), int(node.collected_at - LOOKBACK_SECONDS)
     sources = log.read if isinstance(log, Log) else ()
     paths = [*PACKAGE_LOGS, *(() if "journalctl" in sources else (*sources, *AUTH_LOGS))]
     calls: list[tuple[Any, ...]] = [(read_log_file, path, since) for path in paths]

@@ -380,9 +380,8 @@ class Adviser:
             filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
             None,
         )
-        # `do` is the advice that comes with a known message of an agent.
-        if explanation and explanation.do:
-            yield correction_of(own_error, "", failure.node, explanation.do)
+        if explanation and explanation.next_step:
+            yield correction_of(own_error, "", failure.node, explanation.next_step)
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.host_clues(failure)
         ):

@@ -79,7 +79,7 @@ class LoadedOutput(NamedTuple):
     configuration: Element
     is_fully_parsed: bool
     """Whether every line was understood."""
-    hidden: HiddenParts
+    hidden_parts: HiddenParts
     """The parts of the configuration that the paste does not show."""
     not_understood: tuple[Unchecked, ...]
     """The lines that were not understood, and the constraints that pcs prints only in part."""

@@ -70,7 +70,7 @@ class OldCluster(NamedTuple):
 
     text: ConfigurationText
     corosync: Corosync | None = None
-    taken: float = 0.0
+    collected_at: float = 0.0
     """When the status was saved, in seconds since the epoch."""
     live: bool = False
     """Whether the CIB was read from a node just now, and not from a file."""
@@ -200,10 +200,10 @@ def _start_trial(
         without_maintenance_settings(pacemaker.configuration), pacemaker.target
     )
     working = Pacemaker(simplified, pacemaker.target, notation="cib")
-    initial = build_situation(scheduler, working, file, Facts({}), old.taken)
+    initial = build_situation(scheduler, working, file, Facts({}), old.collected_at)
     status = SimulatedStatus(parse_xml(initial.cib), assumed=bool(initial.assumed))
-    if old.taken:
-        status.attributes.setdefault("execution-date", str(int(old.taken)))
+    if old.collected_at:
+        status.attributes.setdefault("execution-date", str(int(old.collected_at)))
     assumed += _adapt_to_scheduler(status, version)
     if initial.assumed:
         for node in change.text.pacemaker.members if change.text else ():
@@ -430,9 +430,9 @@ def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
     new, file, _ = change.text
     if file.notation == CIB:
         return LoadMode.REPLACE if not _is_generated(new.configuration) else LoadMode.UPDATE
-    if HiddenParts.STATEMENTS in new.hidden or file.undefined_names:
+    if HiddenParts.STATEMENTS in new.hidden_parts or file.undefined_names:
         return LoadMode.UPDATE
-    if file.notation != CRM or (new.whole and new.nodes and new.primitives):
+    if file.notation != CRM or (new.is_complete and new.nodes and new.primitives):
         return LoadMode.REPLACE
     return LoadMode.REPLACE if is_new_version(change.text, old) else LoadMode.UPDATE
 
@@ -527,7 +527,7 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             ("instance_attributes", HiddenParts.NODE_ATTRIBUTES),
             ("utilization", HiddenParts.CAPACITIES),
         ):
-            if (hidden in new.hidden or not new_nodes) and new_node.first(tag) is None:
+            if (hidden in new.hidden_parts or not new_nodes) and new_node.first(tag) is None:
                 new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
     for nvset in properties.children:
         nvset.children = [

@@ -60,7 +60,7 @@ def _is_exclusive(location: Location) -> bool:
 
 
 def _resource_ids(cluster: ClusterView, location: Location) -> tuple[str, ...]:
-    named = (cluster.pacemaker.named(member.name) for member in location.members())
+    named = (cluster.pacemaker.resources_named(member.name) for member in location.members())
     return tuple(dict.fromkeys(resource.id for resources in named for resource in resources))
 
 
@@ -69,7 +69,7 @@ def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
 
     A clone can only have its promoted role moved."""
     resource, promoted = cluster.pacemaker.resources[goal.resource], goal.aim is Aim.PROMOTED
-    moved = resource.top
+    moved = resource.outermost
 
     def edit(draft: CibDraft) -> None:
         if not moved.clone:
@@ -232,7 +232,7 @@ class NoPreference(Obstacle):
         self.goal, self.resources, self.node = goal, (goal.resource,), goal.node
 
     def lift(self, draft: CibDraft) -> None:
-        top = self.cluster.pacemaker.resources[self.goal.resource].top
+        top = self.cluster.pacemaker.resources[self.goal.resource].outermost
         draft.add_location(
             top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else ""
         )

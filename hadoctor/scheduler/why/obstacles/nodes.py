@@ -284,10 +284,13 @@ class LowCapacity(Obstacle):
         }
         waiting = [id_ for id_ in self.related if demands[id_] and id_ not in using]
         closest_top = [
-            pacemaker.resources[id_].top for id_ in sorted(waiting, key=after.__contains__)[:1]
+            pacemaker.resources[id_].outermost
+            for id_ in sorted(waiting, key=after.__contains__)[:1]
         ]
         closest = {
-            id_: demands[id_] for id_ in waiting if pacemaker.resources[id_].top in closest_top
+            id_: demands[id_]
+            for id_ in waiting
+            if pacemaker.resources[id_].outermost in closest_top
         }
         capacity = next(
             (node.utilization for node in pacemaker.nodes if node.name == self.node), None

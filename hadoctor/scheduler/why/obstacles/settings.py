@@ -69,12 +69,12 @@ def setting_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     pacemaker = cluster.pacemaker
     for resource in pacemaker.resources.values():
         for name, (restricts, value) in _restrictions(cluster, resource, goal).items():
-            inherits = resource is resource.top and resource.own_meta.get(name) is None
+            inherits = resource is resource.outermost and resource.own_meta.get(name) is None
             owners = resource.own_meta, *[pacemaker.rsc_defaults] * inherits
             candidates = (_find_restrictive(owner, name, restricts) for owner in owners)
             if setting := next(filter(None, candidates), None):
                 yield MetaObstacle(cluster, resource, setting, value)
-        nodes = nodes_of(resource, cluster.outcome.now) if resource is resource.top else ()
+        nodes = nodes_of(resource, cluster.outcome.now) if resource is resource.outermost else ()
         if goal.node and nodes and (goal.node not in nodes or resource.clone):
             yield Stickiness(cluster, resource, goal)
     for name, restricts, value in (
@@ -298,7 +298,7 @@ class Dependency(Obstacle):
     def __init__(self, cluster: ClusterView, constraint: Constraint) -> None:
         super().__init__(cluster)
         self.constraint, self.kind = constraint, _KINDS[type(constraint)]
-        named = (cluster.pacemaker.named(member.name) for member in constraint.members())
+        named = (cluster.pacemaker.resources_named(member.name) for member in constraint.members())
         self.resources = tuple(
             dict.fromkeys(resource.id for resources in named for resource in resources)
         )
