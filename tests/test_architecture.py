@@ -215,6 +215,13 @@ def test_files_are_short() -> None:
     assert [str(path) for path in FILES + RULE_FILES if code_lines(path) > 600] == []
 
 
+def test_no_variable_is_called_one() -> None:
+    """A variable is named after what it holds."""
+    pattern = re.compile(r"\bfor (?:\w+, )*one(?:, \w+)* in |\blambda one\b|\bone :?= ")
+    texts = {str(path): path.read_text(encoding="utf-8") for path in FILES + RULE_FILES}
+    assert [name for name, text in texts.items() if pattern.search(text)] == []
+
+
 def test_the_package_stays_small() -> None:
     assert len(FILES) <= 450
     assert len(list(PACKAGE.glob("*/__init__.py"))) <= 12

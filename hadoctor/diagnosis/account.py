@@ -389,7 +389,9 @@ class _IncidentLinker:
         current defects that are as severe."""
 
         def weight(entry: Cause) -> tuple[bool, int]:
-            return is_current_problem(entry.findings), max(one.severity for one in entry.findings)
+            return is_current_problem(entry.findings), max(
+                reported.severity for reported in entry.findings
+            )
 
         def stays_ahead(other: Cause) -> bool:
             explained = other.incident or causal_role(other.finding).causes

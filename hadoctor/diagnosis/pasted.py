@@ -120,7 +120,11 @@ def _unless_vague(history: History | None) -> History | None:
     that looks orderly may have followed a fatal error. So these only count if a node was fenced."""
     vague = Trigger.UNKNOWN, Trigger.SHUT_DOWN
     incidents = history.incidents if history else ()
-    return history if any(one.fenced or one.trigger not in vague for one in incidents) else None
+    return (
+        history
+        if any(incident.fenced or incident.trigger not in vague for incident in incidents)
+        else None
+    )
 
 
 def _display_order(cause: Cause) -> tuple[bool, bool]:

@@ -543,7 +543,7 @@ def with_takeovers(
         if isinstance(state := subject.facts.get(ClusterState), ClusterState):
             nodes, resources = (
                 (node.name for node in state.nodes),
-                (one.id for one in state.resources),
+                (resource.id for resource in state.resources),
             )
             clusters.setdefault((state.dc, *nodes, *resources), []).append(subject)
     replaced = {
@@ -564,7 +564,11 @@ def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Fact
     from hadoctor.facts.node.applications import Readiness, Takeovers
     from hadoctor.facts.node.replication import ReplicaReports
 
-    asked = [one for facts in nodes if isinstance(one := facts.get(ReplicaReports), ReplicaReports)]
+    asked = [
+        reports
+        for facts in nodes
+        if isinstance(reports := facts.get(ReplicaReports), ReplicaReports)
+    ]
     nodes = [
         facts.with_({ReplicaReports: answer.combined(asked)})
         if isinstance(answer := facts.get(ReplicaReports), ReplicaReports) and answer.node
@@ -572,7 +576,7 @@ def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Fact
         for facts in nodes
     ]
     examined = [facts.get(Readiness) for facts in nodes]
-    readiness = {one.node: one for one in examined if isinstance(one, Readiness) and one.needs}
+    readiness = {fact.node: fact for fact in examined if isinstance(fact, Readiness) and fact.needs}
     takeovers: Takeovers | Unknown = Takeovers()
     if readiness:
         from hadoctor.scheduler.simulate import Scheduler

@@ -447,9 +447,13 @@ def select_causes(
         similar = tuple(cause.shown.reported for cause in others)
         merged.append(first._replace(follows=follows, similar=similar))
     limit = detail.causes
-    if detail.standing is not None and (count := count_urgent([one.findings for one in merged])):
+    if detail.standing is not None and (
+        count := count_urgent([entry.findings for entry in merged])
+    ):
         limit = min(limit, count + detail.standing)
-    unlisted = sorted((one.shown.reported for one in merged[limit:]), key=lambda r: -r.severity)
+    unlisted = sorted(
+        (entry.shown.reported for entry in merged[limit:]), key=lambda reported: -reported.severity
+    )
     if not unlisted:
         return merged, []
     counts = Counter(reported.severity.word for reported in unlisted)

@@ -65,7 +65,7 @@ def _text(report: Report, status: PluginState) -> str:
     )
     # The likeliest cause is named instead, unless it has nothing to do with the state.
     first = report.causes[0].findings if report.causes else ()
-    named = first[0] if any(one.severity is worst.severity for one in first) else worst
+    named = first[0] if any(reported.severity is worst.severity for reported in first) else worst
     return f"{counts}: " + "; ".join(filter(None, (report.account.headline, str(named))))
 
 

@@ -61,7 +61,7 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     # The finding for a failure in the status quotes the first error of the service, and the others follow
     # from that.
     is_explained = isinstance(cluster, ClusterState) and any(
-        one.by_service for one in cluster.failures
+        failure.by_service for failure in cluster.failures
     )
     unread = [
         complaint

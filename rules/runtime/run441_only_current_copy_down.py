@@ -72,7 +72,9 @@ def only_current_copy_down(
     replications: Replications, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
     # Without quorum, the primary may be running in another partition.
-    wanted = (one for one in by_resource(cluster) if one.should_run and cluster.quorate)
+    wanted = (
+        resource for resource in by_resource(cluster) if resource.should_run and cluster.quorate
+    )
     # `at_work` means that Pacemaker is still starting or stopping resources.
     for instances in () if cluster.at_work else wanted:
         replication = replications.by_id.get(instances.id)

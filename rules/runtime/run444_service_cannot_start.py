@@ -50,7 +50,10 @@ from ._obstacles import by_resource_on, obstacle_finding
 def service_cannot_start(
     takeovers: Takeovers, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
-    here, places = takeovers.node, {one.id: one.nodes for one in by_resource(cluster)}
+    here, places = (
+        takeovers.node,
+        {resource.id: resource.nodes for resource in by_resource(cluster)},
+    )
     for own in by_resource_on(here, takeovers.restarts, pacemaker):
         name = own[0].resource
         if any(action[:3] == (name, "start", here) for action in cluster.operations):

@@ -180,7 +180,10 @@ def troubled(facts: Mapping[type, Any]) -> bool:
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
         or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
         or is_ring_troubled(facts)
-        or (isinstance(running, RunningServices) and any(one.is_down for one in running.services))
+        or (
+            isinstance(running, RunningServices)
+            and any(service.is_down for service in running.services)
+        )
         or (
             isinstance(services, Services)
             and any(service.active == "failed" for service in services.services)

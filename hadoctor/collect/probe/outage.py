@@ -385,7 +385,11 @@ def service_ports(
 ) -> Iterator[ProbedAddress]:
     """Yields the ports of the services at these floating IPs. For a service on another node, they come from
     the catalogue, or from this node's copy of its configuration."""
-    local = {} if isinstance(running, Unknown) else {one.resource: one for one in running.services}
+    local = (
+        {}
+        if isinstance(running, Unknown)
+        else {service.resource: service for service in running.services}
+    )
     by_service, measured = (
         floating_addresses_by_service(pacemaker),
         {ip.resource: ip for ip in addresses},

@@ -106,11 +106,17 @@ class _NodeInspector:
     def __init__(self, world: World, local: LocalCluster) -> None:
         self.world, self.pacemaker, self.node = world, local.pacemaker, local.node
         services = (
-            one for one in self.pacemaker.services if one.outermost.kind != "bundle" and one.agent
+            service
+            for service in self.pacemaker.services
+            if service.outermost.kind != "bundle" and service.agent
         )
         self.resources = [service for service in services if not service.passive][:RESOURCES_MAX]
         self.entries = {resource: _entry(resource) for resource in self.resources}
-        self.running = {one.id for one in by_resource(local.cluster) if local.node in one.nodes}
+        self.running = {
+            instances.id
+            for instances in by_resource(local.cluster)
+            if local.node in instances.nodes
+        }
         self.provided = sorted(_provided_folders(self.pacemaker))
         mounts = world.measure(Mounts)
         self.hidden = [*self.provided, *(() if isinstance(mounts, Unknown) else mounts.shared)]
@@ -177,7 +183,8 @@ class _NodeInspector:
             resource for resource in needs if self.entries[resource].test and configs[resource]
         ]
         tests = self.world.each(
-            lambda one: self._test(one, needs[one], settings[one]), tested[:TESTS_MAX]
+            lambda resource: self._test(resource, needs[resource], settings[resource]),
+            tested[:TESTS_MAX],
         )
         skipped = Need(NeedKind.TEST, "", unchecked=f"only {TESTS_MAX} services are tested")
         for number, resource in enumerate(tested):
@@ -231,7 +238,9 @@ class _NodeInspector:
         known = metadata.parameters.values() if metadata else ()
         # Most other defaults are files that the service writes.
         inputs = (
-            one for one in known if _PROGRAM.search(one.name) or re.search("conf|cfg", one.name)
+            parameter
+            for parameter in known
+            if _PROGRAM.search(parameter.name) or re.search("conf|cfg", parameter.name)
         )
         values = {parameter.name: parameter.default or "" for parameter in inputs}
         for setting in (setting for owner in resource.lineage for setting in owner.own_params.all):
@@ -329,7 +338,10 @@ class _NodeInspector:
             is_own = need.name in self.entries[resource].user or need.origin == _GROUP_PARAMETER
             return need._replace(value=str(id_) * (shares_files and is_own))
 
-        return {one: [judged(one, need) for need in needs] for one, needs in wanted.items()}
+        return {
+            resource: [judged(resource, need) for need in needs]
+            for resource, needs in wanted.items()
+        }
 
     def _addresses(self, settings: list[ConfigSetting]) -> Iterator[Need]:
         """Yields the IPv4 addresses that a service binds, except those that the cluster moves."""
@@ -430,7 +442,11 @@ def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
     # A path may lead to shared storage by way of a link.
     absent = [
         *result.absent,
-        *(one.name for one in needs if one.kind is NeedKind.FILE and one.value),
+        *(
+            file_need.name
+            for file_need in needs
+            if file_need.kind is NeedKind.FILE and file_need.value
+        ),
     ]
     pattern = "|".join(rf"(?<![\w.-]){re.escape(path)}(?![\w.-])" for path in absent) or "(?!)"
     real = tuple(
@@ -438,7 +454,11 @@ def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
         for line in result.errors
         if not (_SANDBOX_ERROR.search(line) or re.search(pattern, line))
     )
-    broken = [one.name for one in needs if one.kind is NeedKind.FILE and one.problem]
+    broken = [
+        file_need.name
+        for file_need in needs
+        if file_need.kind is NeedKind.FILE and file_need.problem
+    ]
     certain = any(
         _CONFIG_ERROR.search(line) or any(name in line for name in broken) for line in real
     )

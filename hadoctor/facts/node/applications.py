@@ -231,8 +231,8 @@ class BoundPort(NamedTuple):
     def blocks(self, address: str, port: str) -> bool:
         """Returns whether another program can no longer bind this. `*` stands for both IP versions."""
         pair = {address, self.address}
-        wildcard = "::" if all(":" in one for one in pair) else "0.0.0.0"
-        same_version = len({":" in one for one in pair}) == 1
+        wildcard = "::" if all(":" in address for address in pair) else "0.0.0.0"
+        same_version = len({":" in address for address in pair}) == 1
         overlaps = len(pair) == 1 or "*" in pair or (same_version and wildcard in pair)
         return str(self.port) == port and overlaps
 
@@ -271,7 +271,7 @@ def start_obstacles(
     # Of several alternatives, the one that the active node uses is named.
     needs = [
         need._replace(
-            name=next((one for one in need.alternatives if (need.kind, one) in known), need.name)
+            name=next((path for path in need.alternatives if (need.kind, path) in known), need.name)
         )
         for need in target.needs.get(resource, ())
         if need.kind is not NeedKind.PORT
@@ -310,7 +310,7 @@ def start_obstacles(
     # A parameter and a configuration may name the same file, also as a program.
     unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
     kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
-    yield from sorted(kept, key=lambda one: list(NeedKind).index(one.need.kind))
+    yield from sorted(kept, key=lambda obstacle: list(NeedKind).index(obstacle.need.kind))
 
 
 def _port_problems(

@@ -217,7 +217,9 @@ class _LossSimulator:
             # The search for reasons gets only a quarter of the remaining time, as simulating the other
             # losses matters more.
             scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
-            open_questions = [one for one in questions if not self.is_explained(one.resource, lost)]
+            open_questions = [
+                question for question in questions if not self.is_explained(question.resource, lost)
+            ]
             situation = Situation(self.pacemaker, after.cib)
             return (
                 find_reasons(scheduler, situation, open_questions, lost)
@@ -630,7 +632,11 @@ class _TakeoverChecker:
         for instances in by_resource(self.cluster):
             failed = (failure.node for failure in instances.failures if failure.task == "start")
             for node in {*instances.nodes, *failed} & self.readiness.keys():
-                yield from (one for one in self._obstacles(instances.id, node) if one.need.problem)
+                yield from (
+                    obstacle
+                    for obstacle in self._obstacles(instances.id, node)
+                    if obstacle.need.problem
+                )
 
     def _needed(self, name: str) -> list[Resource]:
         primitives = self.pacemaker.resources[name].primitives()

@@ -172,7 +172,11 @@ def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
     """Returns the words to put before the effect of a chain in which starts failed and left a resource down
     for long. Otherwise the effect would read like an ordinary move."""
     failed_starts = {failure.resource for failure in chain.failures if failure.task == "start"}
-    lengths = (one.end - one.latest for one in outages if one.end and one.resource in failed_starts)
+    lengths = (
+        outage.end - outage.latest
+        for outage in outages
+        if outage.end and outage.resource in failed_starts
+    )
     longest = max(lengths, default=0.0)
     return f"after {format_duration(longest)} without service, " if longest > LONG_DELAY / 2 else ""
 
