@@ -217,9 +217,17 @@ def test_files_are_short() -> None:
 
 def test_no_variable_is_called_one() -> None:
     """A variable is named after what it holds."""
-    pattern = re.compile(r"\bfor (?:\w+, )*one(?:, \w+)* in |\blambda one\b|\bone :?= ")
     texts = {str(path): path.read_text(encoding="utf-8") for path in FILES + RULE_FILES}
-    assert [name for name, text in texts.items() if pattern.search(text)] == []
+    suspects = {
+        name: text for name, text in texts.items() if re.search(r"\bone(?:[.,:]\S| in )", text)
+    }
+    assert not [
+        name
+        for name, text in suspects.items()
+        if any(
+            isinstance(node, ast.Name) and node.id == "one" for node in ast.walk(ast.parse(text))
+        )
+    ]
 
 
 def test_the_package_stays_small() -> None:
