@@ -217,11 +217,13 @@ def rule(
     causes: Condition = Condition.NONE,
     may_cause: Condition = Condition.NONE,
     clues: Selector = (),
-    reach: Reach = Reach.FILE,
+    depends_only_on: Reach = Reach.FILE,
+    reach: Reach | None = None,
     finds: Condition = Condition.NONE,
 ) -> Callable[[Check], Rule]:
     """Returns a decorator that turns a check function into a rule. The function's annotations must be
-    types, not strings. The arguments are documented as fields of Rule."""
+    types, not strings. The arguments are documented as fields of Rule. `depends_only_on` sets the field
+    `reach`; site rules may still use that name for it."""
 
     def make(check: Check) -> Rule:
         needs, optional = fact_kinds(check.__annotations__)
@@ -247,7 +249,7 @@ def rule(
             causes,
             may_cause,
             clues,
-            reach,
+            depends_only_on if reach is None else reach,
             finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
         )
 

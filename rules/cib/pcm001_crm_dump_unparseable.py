@@ -41,7 +41,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM001", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def crm_dump_unparseable(file: PacemakerFile) -> Findings:
     if file.notation == "crm":
         # The file is a template, or copying has damaged it, e.g. with line numbers or as UTF-16.

@@ -66,7 +66,7 @@ DEFAULTS_SECTIONS = {
 command that sets it."""
 
 
-@rule("PCM002", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("PCM002", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     target, is_rejected, unknown_count = effective_target(pacemaker), file.rejection_test(), 0
     # The sets with Pacemaker's own properties. Agents keep their own data in the other sets.

@@ -50,7 +50,7 @@ ERROR_TYPES = (
 )  # For the other types, an invalid value is only a warning.
 
 
-@rule("PCM003", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("PCM003", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def invalid_property_value(pacemaker: Pacemaker) -> Findings:
     target = effective_target(pacemaker)
     for setting in pacemaker.properties.all:

@@ -33,7 +33,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM007", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM007", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def cib_invalid_xml(file: PacemakerFile) -> Findings:
     if file.notation != "cib":
         return

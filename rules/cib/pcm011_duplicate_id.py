@@ -36,7 +36,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM011", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM011", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def duplicate_id(file: PacemakerFile) -> Findings:
     for finding in file.findings(RefusalTopic.ID):
         if file.notation == "crm" and finding.at.text.lstrip("\"'").startswith("#health"):

@@ -36,6 +36,6 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM012", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM012", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def dangling_reference(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.REFERENCE)

@@ -47,7 +47,7 @@ from hadoctor.rule import Findings, rule
 from ._removed_in_3 import RemovedSetting, find_removed_settings
 
 
-@rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("PCM019", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
     is_rejected = file.rejection_test()

@@ -43,7 +43,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.target import release
 
 
-@rule("PCM021", severity=Severity.INFO, reach=Reach.WORD)
+@rule("PCM021", severity=Severity.INFO, depends_only_on=Reach.WORD)
 def deprecated_option(pacemaker: Pacemaker) -> Findings:
     target = effective_target(pacemaker)
     old_names: list[tuple[Setting, PacemakerOption]] = []

@@ -37,7 +37,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM023", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM023", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def statements_do_not_fit(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.FIT)
     yield from file.findings(RefusalTopic.MEMBER)

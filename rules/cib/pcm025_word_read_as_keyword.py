@@ -41,7 +41,7 @@ KEYWORDS = {
 """The keywords of the crm shell that begin a list of attributes, by the tag of that list in the CIB."""
 
 
-@rule("PCM025", severity=Severity.WARNING, reach=Reach.STATEMENT)
+@rule("PCM025", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT)
 def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     if file.notation != "crm":
         return

@@ -52,7 +52,7 @@ CONTROL_CHARACTERS = {"\t": ("a tab", "spaces"), "\x7f": ("the control character
 
 
 # The rule covers itself, so that the text report folds its findings in one file into one.
-@rule("PCM026", severity=Severity.WARNING, covers=("PCM026",), reach=Reach.STATEMENT)
+@rule("PCM026", severity=Severity.WARNING, covers=("PCM026",), depends_only_on=Reach.STATEMENT)
 def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     if not _may_be_garbled(file.source.data):
         return

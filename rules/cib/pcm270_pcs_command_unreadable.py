@@ -43,7 +43,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM270", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("PCM270", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def pcs_command_unreadable(file: PacemakerFile) -> Findings:
     if file.notation == "pcs":
         yield from file.shell_syntax_findings

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from hadoctor.model.pcs.cib import OldForm
 
 
-@rule("PCM271", severity=Severity.ERROR, since="0.2", reach=Reach.PLACES)
+@rule("PCM271", severity=Severity.ERROR, since="0.2", depends_only_on=Reach.PLACES)
 def pcs_old_form(file: PacemakerFile) -> Findings:
     pcs = file.targets.pcs
     # The origin `file` means that the release of pcs was inferred from these very commands.

@@ -45,7 +45,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-@rule("SEC015", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("SEC015", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings:
     if isinstance(file, Unknown) or file.in_git is False:
         return

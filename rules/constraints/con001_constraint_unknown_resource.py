@@ -36,7 +36,7 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule
 
 
-@rule("CON001", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("CON001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def constraint_unknown_resource(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.CONSTRAINT)
     for at in file.undefined_names:

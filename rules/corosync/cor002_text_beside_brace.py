@@ -69,7 +69,7 @@ _KEY = re.compile(r"[\w.-]+[ \t]*:")
 """Matches a key with its colon."""
 
 
-@rule("COR002", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("COR002", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "template":
         yield altered.finding

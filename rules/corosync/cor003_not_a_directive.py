@@ -66,7 +66,7 @@ command."""
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
 
 
-@rule("COR003", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("COR003", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def not_a_directive(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "lines":
         yield altered.finding

@@ -71,7 +71,7 @@ _WHY = {
 }
 
 
-@rule("COR004", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("COR004", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def trailing_comment(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b"#" not in data and b"//" not in data:

@@ -84,7 +84,9 @@ _COMMON_MISTAKES = {
 }
 
 
-@rule("COR005", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, reach=Reach.WORD)
+@rule(
+    "COR005", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, depends_only_on=Reach.WORD
+)
 def unknown_key(corosync: Corosync) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 

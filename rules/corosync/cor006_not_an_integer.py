@@ -66,7 +66,7 @@ MILLISECONDS_PER_UNIT = {
 }
 
 
-@rule("COR006", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("COR006", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def not_an_integer(corosync: CorosyncFile) -> Findings:
     for fault in corosync.cmap.faults:
         if fault.pair is None or fault.kind not in (FaultKind.NOT_A_NUMBER, FaultKind.OUT_OF_RANGE):

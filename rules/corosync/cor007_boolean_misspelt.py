@@ -54,7 +54,7 @@ _ON = ("on", "yes", "true", "1", "y", "enable", "enabled")
 _OFF = ("off", "no", "false", "0", "n", "disable", "disabled")
 
 
-@rule("COR007", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("COR007", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def boolean_misspelt(corosync: Corosync) -> Findings:
     yield from merge_faults(
         _make_fault(word)

@@ -46,7 +46,7 @@ from hadoctor.syntax.tree import Pair, Section
 WHY = "corosync 2 and later does not load plugins; enable pacemaker.service instead"
 
 
-@rule("COR011", severity=Severity.INFO, reach=Reach.WORD)
+@rule("COR011", severity=Severity.INFO, depends_only_on=Reach.WORD)
 def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> Findings:
     sections = corosync.sections("service")
     if sections:

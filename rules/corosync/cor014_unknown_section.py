@@ -69,7 +69,7 @@ _COROSYNC_1_SECTIONS = ("service", "aisexec", "amf")
 _ESSENTIAL_SECTIONS = ("totem", "nodelist", "node", "quorum", "device", "interface")
 
 
-@rule("COR014", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("COR014", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_section(corosync: Corosync) -> Findings:
     broken = broken_head_lines(corosync.document)
     for place in outline(corosync.document):

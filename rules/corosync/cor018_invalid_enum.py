@@ -60,7 +60,7 @@ _WEAK_ALGORITHMS = ("md5", "sha1", "des", "3des")
 """Algorithms that are never suggested, however similar their name is."""
 
 
-@rule("COR018", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("COR018", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def invalid_enum(corosync: Corosync) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 

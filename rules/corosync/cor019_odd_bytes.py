@@ -91,7 +91,7 @@ class OddText(NamedTuple):
     "COR019",
     severity=Severity.WARNING,
     explains=Condition.SECTION_INCOMPLETE,
-    reach=Reach.STATEMENT,
+    depends_only_on=Reach.STATEMENT,
 )
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "bytes":

@@ -58,7 +58,7 @@ _WHY = {
 }
 
 
-@rule("COR020", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("COR020", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def quoted_value(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b'"' not in data and b"'" not in data:

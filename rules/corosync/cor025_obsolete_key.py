@@ -54,7 +54,7 @@ REPORTED_ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
 """COR026 and COR012 report these keys. TOT002 and TOT011 report the keys of another transport."""
 
 
-@rule("COR025", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("COR025", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def obsolete_key(corosync: Corosync) -> Findings:
     for entry in corosync.cmap.entries.values():
         option = entry.option

@@ -43,7 +43,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 
-@rule("COR026", severity=Severity.INFO, reach=Reach.PLACES)
+@rule("COR026", severity=Severity.INFO, depends_only_on=Reach.PLACES)
 def rrp_mode_on_corosync3(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.rrp_mode")
     if entry is None or corosync.target.before("3.0"):

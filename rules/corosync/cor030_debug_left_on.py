@@ -41,7 +41,7 @@ from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 
-@rule("COR030", severity=Severity.INFO, reach=Reach.WORD)
+@rule("COR030", severity=Severity.INFO, depends_only_on=Reach.WORD)
 def debug_left_on(corosync: Corosync) -> Findings:
     enabled = [
         entry

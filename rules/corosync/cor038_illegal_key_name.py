@@ -63,7 +63,7 @@ _PROMPT = r"\[?[\w.-]+@[\w.-]+|[$%>] "
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", ">>>>>>>")
 
 
-@rule("COR038", severity=Severity.ERROR, reach=Reach.WORD)
+@rule("COR038", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def illegal_key_name(corosync: CorosyncFile) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 

@@ -50,7 +50,9 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("FEN003", severity=Severity.ERROR, causes=Condition.FENCING_BROKEN, reach=Reach.PLACES)
+@rule(
+    "FEN003", severity=Severity.ERROR, causes=Condition.FENCING_BROKEN, depends_only_on=Reach.PLACES
+)
 def host_map_syntax(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         yield from _check_host_map(device)

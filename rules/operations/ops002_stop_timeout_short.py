@@ -54,7 +54,12 @@ UNIT_CLASSES = ("systemd", "upstart")
 WHY = "a slow stop counts as failed: the node is fenced, or without fencing the resource is blocked"
 
 
-@rule("OPS002", severity=Severity.ERROR, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
+@rule(
+    "OPS002",
+    severity=Severity.ERROR,
+    finds=Condition.OPTION_MISSING,
+    depends_only_on=Reach.STATEMENT,
+)
 def stop_timeout_short(pacemaker: EachResource) -> Findings:
     if not pacemaker.is_fully_parsed:
         return

@@ -41,7 +41,7 @@ ONE_TIME_ACTIONS = ("start", "stop", "promote", "demote")
 """Actions that a resource needs once, without an interval."""
 
 
-@rule("OPS004", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("OPS004", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def duplicate_operation(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.primitives:

@@ -45,7 +45,12 @@ from hadoctor.model.pacemaker.timing import (
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("OPS005", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, reach=Reach.STATEMENT)
+@rule(
+    "OPS005",
+    severity=Severity.WARNING,
+    finds=Condition.OPTION_MISSING,
+    depends_only_on=Reach.STATEMENT,
+)
 def timeout_below_advised(pacemaker: EachResource) -> Findings:
     if not pacemaker.is_fully_parsed:
         return

@@ -71,7 +71,7 @@ class Mistake(NamedTuple):
     """The value to write instead, if it is known."""
 
 
-@rule("OPS007", severity=Severity.ERROR, reach=Reach.STATEMENT)
+@rule("OPS007", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def operation_shape(pacemaker: EachResource) -> Findings:
     """Reports misspelt operation names and unusable times.
 

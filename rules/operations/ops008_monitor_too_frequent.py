@@ -40,7 +40,7 @@ VERY_SHORT_INTERVAL = 1000
 seconds."""
 
 
-@rule("OPS008", severity=Severity.WARNING, reach=Reach.STATEMENT)
+@rule("OPS008", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT)
 def monitor_too_frequent(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     frequent = []

@@ -43,7 +43,9 @@ from hadoctor.source import suggest
 from hadoctor.thing import resources
 
 
-@rule("OPS160", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, reach=Reach.WORD)
+@rule(
+    "OPS160", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, depends_only_on=Reach.WORD
+)
 def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
     misspelt: dict[tuple[str, str], dict[Setting, Resource]] = {}
     unfixable = set()

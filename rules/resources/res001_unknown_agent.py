@@ -54,7 +54,7 @@ from hadoctor.thing import resources
     "RES001",
     severity=Severity.ERROR,
     causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN,
-    reach=Reach.WORD,
+    depends_only_on=Reach.WORD,
 )
 def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown) -> Findings:
     seen: set[str] = set()

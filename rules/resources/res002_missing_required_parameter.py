@@ -44,7 +44,7 @@ from hadoctor.thing import resources
     "RES002",
     severity=Severity.ERROR,
     causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN,
-    reach=Reach.STATEMENT,
+    depends_only_on=Reach.STATEMENT,
 )
 def missing_required_parameter(pacemaker: EachResource) -> Findings:
     if not pacemaker.is_fully_parsed:

@@ -43,7 +43,7 @@ INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
 """Parameters with these prefixes are not expected in the meta-data of an agent."""
 
 
-@rule("RES003", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("RES003", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_parameter(pacemaker: EachResource) -> Findings:
     for resource, setting in configured_parameters(pacemaker.primitives):
         agent = agent_metadata(resource)

@@ -63,7 +63,7 @@ OwnedSetting = tuple[Resource | None, Setting]
 """A resource, or None for rsc_defaults, and its setting."""
 
 
-@rule("RES004", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("RES004", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     unknown: dict[tuple[str, str, str | None], list[OwnedSetting]] = {}

@@ -59,7 +59,9 @@ MASKED = re.compile(r"[$<{%]|[xX*#?]{1,3}\.|\.[xX*#?]{1,3}\Z|\A\*+\Z")
 UNREACHABLE = "no other host can reach it"
 
 
-@rule("RES005", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.PLACES)
+@rule(
+    "RES005", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, depends_only_on=Reach.PLACES
+)
 def vip_invalid(pacemaker: Pacemaker) -> Findings:
     for address in floating_addresses(pacemaker):
         if _is_masked(address.text) or _is_masked(setting_text(address.mask)):

@@ -73,7 +73,7 @@ FREE_TEXT = "pass key secret token regex sql opt cmd command desc subject".split
 """Words in the names of parameters whose value may begin or end with a blank."""
 
 
-@rule("RES010", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.WORD)
+@rule("RES010", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, depends_only_on=Reach.WORD)
 def invalid_parameter_value(pacemaker: Pacemaker) -> Findings:
     for resource, setting in configured_parameters(pacemaker.primitives):
         agent = agent_metadata(resource)

@@ -58,7 +58,7 @@ Misplaced = tuple[Setting, str, str, str]
 """A setting, its correct name, the list that it is in, and the list where it belongs."""
 
 
-@rule("RES012", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("RES012", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def meta_param_mixup(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.resources.values():

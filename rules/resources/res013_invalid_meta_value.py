@@ -49,7 +49,7 @@ DEFAULT_WORDS = ("default", "#default")
 """Words that Pacemaker 2 reads as the default of any option."""
 
 
-@rule("RES013", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.WORD)
+@rule("RES013", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, depends_only_on=Reach.WORD)
 def invalid_meta_value(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for owner, place, setting, resource in _meta_attributes(pacemaker):

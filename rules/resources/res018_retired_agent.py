@@ -45,7 +45,7 @@ from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
 
 
-@rule("RES018", severity=Severity.WARNING, reach=Reach.WORD)
+@rule("RES018", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def retired_agent(pacemaker: Pacemaker) -> Findings:
     reported = set()
     for name, finding in _dropped_agents(pacemaker) if pacemaker.target.distribution else ():

@@ -60,7 +60,7 @@ class LegacyName(NamedTuple):
     """The edits that replace the word. None stands for a change that cannot be made automatically."""
 
 
-@rule("RES019", severity=Severity.INFO, reach=Reach.STATEMENT)
+@rule("RES019", severity=Severity.INFO, depends_only_on=Reach.STATEMENT)
 def legacy_promotable_syntax(pacemaker: EachResource, file: PacemakerFile) -> Findings:
     uses = sorted(_find_legacy_names(pacemaker), key=lambda use: use.at.start)
     old_pcs = file.notation == "pcs" and file.targets.pcs.before("0.11")

@@ -38,7 +38,12 @@ from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
 
 
-@rule("RES041", severity=Severity.ERROR, covers=Condition.CLASS_DEPRECATED, reach=Reach.STATEMENT)
+@rule(
+    "RES041",
+    severity=Severity.ERROR,
+    covers=Condition.CLASS_DEPRECATED,
+    depends_only_on=Reach.STATEMENT,
+)
 def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:

@@ -38,7 +38,7 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
 
-@rule("FEN039", severity=Severity.WARNING, reach=Reach.PLACES)
+@rule("FEN039", severity=Severity.WARNING, depends_only_on=Reach.PLACES)
 def fence_action_fixed(pacemaker: Pacemaker) -> Findings:
     actions: dict[str, list[tuple[FenceDevice, Setting]]] = {}
     for device in fence_devices(pacemaker):

@@ -36,7 +36,7 @@ from hadoctor.rule import Findings, rule
 NON_FENCING_ACTIONS = ("status", "monitor", "list", "metadata", "on", "none")
 
 
-@rule("FEN040", severity=Severity.ERROR, reach=Reach.PLACES)
+@rule("FEN040", severity=Severity.ERROR, depends_only_on=Reach.PLACES)
 def fencing_replaced(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         for name in ("pcmk_off_action", "pcmk_reboot_action"):

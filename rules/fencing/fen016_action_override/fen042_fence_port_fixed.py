@@ -35,7 +35,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-@rule("FEN042", severity=Severity.ERROR, reach=Reach.PLACES)
+@rule("FEN042", severity=Severity.ERROR, depends_only_on=Reach.PLACES)
 def fence_port_fixed(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         agent = agent_metadata(device.resource)

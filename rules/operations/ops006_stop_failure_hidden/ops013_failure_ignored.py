@@ -50,7 +50,7 @@ WHY_HIDDEN_STOP = (
 )
 
 
-@rule("OPS013", severity=Severity.ERROR, covers=("OPS013",), reach=Reach.PLACES)
+@rule("OPS013", severity=Severity.ERROR, covers=("OPS013",), depends_only_on=Reach.PLACES)
 def failure_ignored(pacemaker: EachResource) -> Findings:
     default = pacemaker.op_defaults.get("on-fail")
     if default is not None and (default.value or "").lower() in IGNORE_VALUES:

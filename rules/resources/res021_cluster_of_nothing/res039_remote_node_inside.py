@@ -37,7 +37,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-@rule("RES039", severity=Severity.ERROR, reach=Reach.PLACES)
+@rule("RES039", severity=Severity.ERROR, depends_only_on=Reach.PLACES)
 def remote_node_inside(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     rejected_lines = {refusal.at.line for refusal in file.refusals}
     for resource in pacemaker.primitives:

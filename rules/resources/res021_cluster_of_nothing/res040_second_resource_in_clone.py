@@ -37,7 +37,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-@rule("RES040", severity=Severity.ERROR, reach=Reach.PLACES)
+@rule("RES040", severity=Severity.ERROR, depends_only_on=Reach.PLACES)
 def second_resource_in_clone(pacemaker: Pacemaker) -> Findings:
     for clone in pacemaker.top_level_resources:
         for setting in clone.own_params.all if clone.kind in ("clone", "master") else ():
