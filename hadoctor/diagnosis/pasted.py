@@ -81,7 +81,8 @@ NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this i
 
 
 def _reasons_for_doubt(parts: Sequence[ParsedPart]) -> Iterator[Input]:
-    """Yields the files that give no finding, but do not show that all is well either."""
+    """Yields an error for each file that has no finding but cannot be called healthy, because it was cut off
+    or none of its lines was understood."""
     for path in dict.fromkeys(part.source.path for part in parts if part.is_truncated):
         yield Input(path, "unknown", Alteration.CUT.value)
     if all(part.answers.log and not has_understood_line(part.answers.log) for part in parts):

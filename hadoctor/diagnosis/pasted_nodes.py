@@ -194,7 +194,8 @@ def pasted_members(
             collected, [*shared_parts, *node_parts], configurations, "" if prefix else name
         )
         member = _build_member(node, prefix, configurations, targets(installed_targets(node)))
-        # These rules, and the layer "names", may miss defects in pasted text.
+        # These rules, and all rules of the layer "names", may miss defects in pasted text. If they find
+        # nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
 
@@ -208,8 +209,9 @@ def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[No
 
 
 def _with_covered_periods(log: NodeLog, text: str, now: float) -> NodeLog:
-    """Returns a pasted log with the periods that it covers, as `hadoctor history` finds them, if it goes on
-    through a boot. It is then a system log and no selection of lines, so that its silence has a meaning."""
+    """Returns a pasted log with the periods that it covers, as `hadoctor history` finds them, if it contains
+    a boot. It is then a whole system log rather than selected lines, so a gap in it shows that the node
+    logged nothing."""
     if not any(event.kind == "boot" for event in log.events):
         return log
     from hadoctor.collect.logs.hosts import ScannedLog, sort_by_node
@@ -369,7 +371,7 @@ def simulated_state(cib: bytes, parsed: ClusterState) -> ClusterState:
         return parsed
     state, actions = simulation
     # The CIB may be an input that the scheduler saved before it acted. So the resources that it is about to
-    # start count as pending, and not as stuck. `plain` removes the instance number of a clone.
+    # start count as pending, and not as stuck. They are named without the instance numbers of clones.
     starting = (
         without_instance_number(action.resource)
         for action in actions
@@ -495,7 +497,7 @@ def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> lis
                 for line in inside
                 if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
             )
-        # They are put on the node of their part, so that they do not add an unnamed node.
+        # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
         leftover = Part("\n".join(stray), own[-1].node if own else part.node, line=part.line)
         parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
     return parsed

@@ -88,8 +88,8 @@ def diagnose(
 
 
 def _reconciled(findings: Sequence[Reported]) -> tuple[Reported, ...]:
-    """Returns the findings without those that only repeat a failure from a pasted status, if a warning or
-    an error reports the same failure."""
+    """Returns the findings without duplicates of a failure. A finding that merely quotes a failure from a
+    pasted status (`ListedInStatus`) is dropped if another warning or error reports that failure."""
     reported_items: set[object] = set()
     for reported in findings:
         data, about = reported.finding.data, reported.finding.about

@@ -75,7 +75,7 @@ class ClusterFiles(NamedTuple):
 
 
 class Baselined(NamedTuple):
-    """What the baseline at `path` did to a report."""
+    """The effect on a report of the baseline at `path`: the file of findings that the user has accepted."""
 
     path: str
     hidden: int
@@ -198,7 +198,8 @@ class Report(NamedTuple):
     unread: tuple[Unread, ...] = ()
     """Files in the given folders that look like configurations but were not read."""
     unseen: tuple[Unseen, ...] = ()
-    """Important facts about the nodes that are unknown. They hide invariants of `health`."""
+    """Important facts about the nodes that are unknown. Without them, some invariants in `health` cannot be
+    checked."""
     releases: tuple[tuple[str, Target], ...] = ()
     """Each program and release that an input was checked against. `targets` has one per program."""
     baseline: Baselined | None = None
@@ -245,8 +246,8 @@ class Report(NamedTuple):
 
     @property
     def mixed(self) -> bool:
-        """Returns whether inputs were checked against different releases of a program. Callers of
-        `hadoctor.check()` rely on it."""
+        """Returns whether inputs were checked against different releases of a program. This property is part
+        of the API of `hadoctor.check()`."""
         different = {(program, target.release) for program, target in self.releases}
         return len(different) > len(dict(self.releases))
 

@@ -183,7 +183,7 @@ def _find_renamed_files(
     vanished = {
         path
         for path in old_paths - new_paths
-        # The places in saved facts are called FILE:ORIGIN.
+        # A place inside a file of saved facts has the path FILE:ORIGIN, of which only FILE is on disk.
         if not any(
             os.path.exists(os.path.join(folder, name)) for name in (path, path.partition(":")[0])
         )
@@ -332,5 +332,6 @@ def _masked_context(at: Span) -> tuple[bytes, int]:
 
 
 def _normalize(text: bytes) -> str:
-    """Returns the text without blanks, masks, backslashes and the counters of a CIB."""
+    """Returns the text without blanks, the asterisks that mask secrets, backslashes and the counters of a
+    CIB."""
     return re.sub(rb"[\s*\\]+|" + _COUNTERS, b"", text).decode("latin-1")

@@ -27,7 +27,7 @@ class Setup(NamedTuple):
     targets: Targets
     settings: Settings
     local: bool
-    """Whether the text has a folder, whose other files count too."""
+    """Whether the text belongs to a file on disk, so that the related files in its folder are read too."""
     unused: str
     """Why the settings files that were found are not used; empty if one is used, or if there is none."""
 

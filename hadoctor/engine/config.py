@@ -77,8 +77,8 @@ class Config(NamedTuple):
     unknown: tuple[str, ...] = ()
     """Settings in the file that this release ignores."""
     counted: tuple[str, ...] = ()
-    """The setting `count`: the kinds of files in a folder (`folders.KINDS`) whose findings affect the exit
-    code, although by default they do not."""
+    """The setting `count`. By default, the findings in some kinds of files that are found in a folder
+    (`folders.KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
 
     def settings(self, *, fixes: bool = False) -> Settings:
         """Returns the settings for a run.

@@ -119,8 +119,9 @@ def with_upgrade(judge: Judge, group: Group, results: Results) -> Results:
 def _combine_findings(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
     """Yields the findings for corosync 2 (`older`), and then those that are marked as only for corosync 3.
 
-    A finding that both have is yielded once: as one for corosync 3 if it blocks that release. A fix is only
-    applied if both have it, since it is not certain which of them will read the file."""
+    A finding that both releases have is yielded once, and is marked as one for corosync 3 if it blocks that
+    release. A fix keeps its edits only if both releases have the same fix, since it is not certain which
+    release will read the file."""
     newer_only = {duplicate_key(reported): reported for reported in newer}
     for reported in older:
         counterpart = newer_only.get(duplicate_key(reported))

@@ -121,7 +121,8 @@ class Judge:
                 cut_off = (
                     _highest_severity(into.found[old_count:], rule) if answer == CUT_OFF else None
                 )
-                # The gap is recorded below, so it is not recorded here too.
+                # `gap` (why a fact of this rule is incomplete) is recorded after the loop, so it is left out
+                # here.
                 if answer != gap:
                     into.skipped.append(
                         Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
@@ -269,8 +270,8 @@ def _with_advice(finding: Finding, rule: Rule) -> Finding:
 
 
 def _with_things(finding: Finding, arguments: dict[str, Any]) -> Finding:
-    """Fills in what a finding is about, if it does not say: the things at its place, if a fact has
-    `things_at`."""
+    """Returns the finding with its `about` (the resources, nodes or options concerned) filled in, if the rule
+    left that empty. The value comes from the first fact whose method `things_at` knows the place."""
     if finding.about:
         return finding
     known = (
@@ -439,7 +440,7 @@ def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> li
 
 
 def best_informed(first: Reported, *others: Reported) -> Reported:
-    """Returns, of the same finding on several nodes, the version that points to the most sources.
+    """Given the same finding from several nodes, returns the version that points to the most sources.
 
     For example, each node knows that an action failed, but only one has its log. The result also gets the
     notes of `first` that it lacks, as some things are asked only on the first node."""

@@ -216,7 +216,9 @@ def rule_of(code: str) -> Rule | None:
 
 
 def is_selected(reported: Reported, selector: Selector) -> bool:
-    """Returns whether the `explains`, `covers` or `clues` of a rule apply to this finding."""
+    """Returns whether a finding matches `selector`, with which one rule refers to the findings of others, as
+    in `Rule.covers`. A selector is either prefixes of codes, or conditions that the finding's rule shows or
+    finds."""
     if not isinstance(selector, Condition):
         return reported.within(selector)
     rule = rule_of(reported.code)

@@ -98,7 +98,8 @@ def run(
             downgrade_assumed(results, assumptions, targets, settings)
         total.add(results)
         # The findings of saved nodes are not final yet: `deduplicate` may merge them with those of other
-        # nodes. Nor are those of a node, which another finding may make unnecessary.
+        # nodes. Nor are the findings about a node itself: one about a broken invariant is dropped if another
+        # finding explains it.
         if (
             on_final_findings
             and group.scope != NODE
@@ -231,9 +232,10 @@ def _health(groups: Sequence[Group]) -> Health:
 def _without_said_breaches(
     results: Results, groups: Sequence[Group], settings: Settings, *, one_cluster: bool
 ) -> list[Reported]:
-    """Returns the findings without those about broken invariants that another finding reports or explains.
+    """Returns the findings, except each breach (a broken invariant) that another finding reports or explains.
 
-    That includes the findings that the user ignores, which must not come back under another code."""
+    The other finding may be one that the user ignores: an ignored problem must not come back as a breach. So
+    the rules that may have been ignored are run here, without the user's settings."""
     from hadoctor.facts.invariants import Breach
 
     clusters = [
@@ -352,7 +354,7 @@ def _as_warning(reported: Reported, assumption: Assumption, settings: Settings) 
     return reported._replace(severity=severity, finding=finding, guessed=True)
 
 
-# Findings that are reported but do not count: see `collect/inputs/folders.py`.
+# Findings that are reported but do not affect the exit code: see `collect/inputs/folders.py`.
 #
 # Their files get a run of their own, so that they cannot change the result for any other file.
 

@@ -38,7 +38,8 @@ class Settings(NamedTuple):
         )
 
     def ignores(self, reported: Reported) -> bool:
-        """Returns whether a finding is ignored for one of its files, or for all of its objects."""
+        """Returns whether a finding is ignored for one of its files, or for all resources or all nodes that
+        it is about."""
         if self.per_object_ignores and self._ignores_objects(reported):
             return True
         if not self.per_file_ignores:

@@ -62,8 +62,8 @@ def load_site_rules(config: Config) -> list[SiteRule | Input]:
 
 
 def load_site_services() -> None:
-    """Loads only the site's entries for the catalogue of services, for a command that runs no rules. `check`
-    and `diagnose` report why some cannot be used."""
+    """Loads only the site's entries for the catalogue of services, for a command that runs no rules. Errors
+    are ignored here, as `check` and `diagnose` report them."""
     services: list[ServiceEntry] = []
     with suppress(ValueError, OSError):
         config = discover(())

@@ -21,7 +21,7 @@ from hadoctor.syntax.derived import origin
 
 def judge_template(judge: Judge, group: Group, template: Template) -> Results:
     """Returns the results for a template: its own findings, and those that its readings agree on."""
-    # A judge without subjects leaves each finding in the text of its reading, where `Agreement` needs it.
+    # Without subjects, a `Judge` leaves each finding in the text of its reading, where `Agreement` needs it.
     # The findings are moved to the template at the end.
     in_place = Judge(judge.rules, judge.settings, ())
     template_results = _judge_groups(in_place, [group])
@@ -151,6 +151,7 @@ class Agreement:
 
     def _is_literal(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a finding is independent of the placeholders."""
+        # `reach` says how much of the text the rule has to see to be sure of its finding.
         reach = reported.finding.reach
         if self._template.incomplete and reach > Reach.STATEMENT:
             return False

@@ -98,8 +98,8 @@ class _UpgradeChecker:
             if reported.severity > Severity.INFO
             and (
                 (*location_key(reported), reported.severity) not in known
-                # These count even if the current release has them too: that release may be wrongly assumed,
-                # or the node may be half upgraded.
+                # Blocking findings and outdated settings are listed even if the current release has them too:
+                # that release may be wrongly assumed, or the node may be half upgraded.
                 or reported.finding.blocks
                 or isinstance(reported.finding.data, ForOlderRelease)
             )
@@ -109,7 +109,7 @@ class _UpgradeChecker:
         """Yields the subjects, read for the releases that run today.
 
         These are the node's releases, or those that a file names, or else those of the distribution's
-        previous release. If there is none, the file is left out, so all its findings count."""
+        previous release. If there is none, the file is left out, so all its findings are treated as new."""
         earlier = DISTRIBUTIONS[self.targets.distribution].follows
         defaults = DEFAULTS.with_("distribution", earlier) if earlier else DEFAULTS
         defaults = Targets(*(target._replace(origin="default") for target in defaults))

@@ -1,4 +1,4 @@
-"""What "healthy" means: six invariants, each seen to hold, broken, or not seen.
+"""Defines a healthy cluster by six invariants. Each one holds, is broken, or could not be observed.
 
 They are computed from the facts alone, so they also notice a fault that no rule knows. The rules RUN410 to
 RUN417 report the broken ones, and the engine drops such a finding if another one says the same."""
@@ -119,8 +119,10 @@ class Health(NamedTuple):
         return Health(tuple(item for item in self.observations if item.node.startswith(prefix)))
 
     def of_layer(self, layer: str) -> Observation | None:
-        """Returns the observation that decides the sign of a layer; None if no invariant belongs to it."""
-        # That nothing keeps failing says little about resources that are switched off.
+        """Returns the worst observation for a layer, such as "quorum"; None if no invariant belongs to that
+        layer."""
+        # An intact STABILITY is left out, as it would make a layer whose resources are switched off look
+        # healthy.
         deciding = (
             item
             for item in self.observations
@@ -149,8 +151,9 @@ def _known(facts: Facts, kind: type[T]) -> T | None:
     return None if isinstance(fact, Unknown) else fact
 
 
-# Each check yields the breaches that the known facts show. It yields an `Unknown` for a doubt that no
-# `ClusterPart` describes, and a text if the invariant does not apply.
+# Each check yields the breaches that the known facts show. It yields an `Unknown` if it cannot decide for a
+# reason other than a missing `ClusterPart` (`_observe` adds those), and a text if the invariant does not
+# apply.
 
 Results = Iterator[Breach | Unknown | str]
 
@@ -505,7 +508,8 @@ def _failing_resources(facts: Facts) -> Results:
             and 0 <= count.age <= RECENT_SECONDS
         ]
         numbers = [count.failures for count in recent]
-        # The instances of a clone fail independently, whereas another resource takes its fault along.
+        # The instances of a clone fail independently, so the highest count is used. Any other resource takes
+        # its fault from node to node, so its counts are added up.
         times = max(numbers, default=0) if item.first.is_clone_instance else sum(numbers)
         age = float(min((count.age or 0 for count in recent), default=0))
         resource = pacemaker.resources.get(item.id) if pacemaker else None

@@ -137,13 +137,14 @@ class PacemakerFile(NamedTuple):
     undefined_names: tuple[Span, ...] = ()
     """Names that a fragment uses but does not define: they may exist in the cluster."""
     copy_or_template_finding: Finding | None = None
-    """Why the file cannot be loaded as it is: it is a template, or `source` had to be restored from it."""
+    """Why the file cannot be loaded as it is: it is a template, or a damaged copy whose intended text
+    hadoctor has restored as `source`."""
     not_understood: tuple[Unchecked, ...] = ()
     """Commands or lines that a tolerant reader has skipped."""
     confs: tuple[tuple[Source, bool], ...] = ()
     """Each corosync.conf that the commands write, and whether it is for corosync 2."""
     old_forms: tuple[OldForm, ...] = ()
-    """Syntax that the chosen release of pcs no longer accepts; by default, the assumed release."""
+    """Syntax that the target release of pcs no longer accepts, whether that release was chosen or assumed."""
     undone: tuple[UndoneCommand, ...] = ()
     """Commands whose change a later `cib-push` overwrites."""
     excerpt: Source | None = None

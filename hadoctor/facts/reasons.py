@@ -1,6 +1,7 @@
 """Why resources are stopped or not promoted, according to Pacemaker's scheduler (`scheduler.why`).
 
-Without an answer from the scheduler, only the few reasons are given that need no scores and no rules."""
+If the scheduler gave no answer, hadoctor names only the few reasons that are certain without calculating
+scores or evaluating the rules in the CIB."""
 
 from __future__ import annotations
 
@@ -275,8 +276,8 @@ class WantedState:
 
     @cached_property
     def purposes(self) -> dict[str, str]:
-        """Returns the sets of `related_resources` that have tickets, rules or patterns, each with the reason
-        why a stop may be intended, if there is one."""
+        """Returns why a stop may be intended (or an empty string) for each set of related resources that has
+        tickets, rules or patterns. The keys are the names from `related_resources`."""
         sets = self._pacemaker.cached(related_resources)
         return {sets[name]: purpose for name, purpose in _conditional_resources(self._pacemaker)}
 
@@ -331,7 +332,8 @@ class WantedState:
         if avoided is None:
             return []
         idle = [name for name in idle if name.lower() not in avoided]
-        # An instance needs the resources that it depends on, and those are judged by themselves.
+        # An instance is only expected on nodes where its dependencies are met. A resource that is missing
+        # there is reported separately.
         for ancestor in resource.lineage:
             for need in pacemaker.cached(mandatory_dependencies).get(ancestor.id, ()):
                 if not need.to_promote:

@@ -186,7 +186,7 @@ def _named_tuple_reader(kind: Any) -> Reader:
             return unknown
         if not isinstance(data, dict):
             raise LoadError("is not an object")
-        if not readers:  # only now: a type can contain itself
+        if not readers:  # built on first use, because a type can contain itself
             hints = typing.get_type_hints(kind)
             readers.update((name, _reader_for(hints[name])) for name in kind._fields)
         fields = {}

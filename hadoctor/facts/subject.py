@@ -50,7 +50,8 @@ class Assumption(NamedTuple):
     complete."""
 
     words: str
-    """The condition to add to a message; if the assumption is refuted, the reason."""
+    """The text that is added to the message of a finding that depends on the assumption. If the assumption is
+    refuted, this is the reason why the check is skipped."""
     affects: Callable[[str, Finding], bool]
     """Returns whether a finding depends on the assumption, given its rule code and the finding."""
     refuted: bool = False
@@ -105,7 +106,7 @@ class Subject(NamedTuple):
     """Identifies the example that it belongs to in a document or a folder of templates. It is never paired
     with inputs from outside that example."""
     uncounted_notations: frozenset[str] = frozenset()
-    """The notations in this file whose findings are reported, but do not count for the result."""
+    """The notations in this file whose findings are reported, but do not affect the exit code."""
     excerpt: bool = False
     """Whether it has only some settings of a configuration."""
     assumptions: tuple[Assumption, ...] = ()
@@ -130,7 +131,7 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
 
 
 def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
-    """Returns the subject, marked so that findings in these notations do not count."""
+    """Returns the subject, marked so that findings in these notations do not affect the exit code."""
     return subject._replace(uncounted_notations=kinds) if isinstance(subject, Subject) else subject
 
 
@@ -142,7 +143,7 @@ def with_assumptions(subject: Subject, assumptions: tuple[Assumption, ...]) -> S
 def split_uncounted(
     subjects: Iterable[Subject | Input], aside: list[Subject]
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations whose findings count, and appends the others to `aside`."""
+    """Yields the configurations whose findings affect the exit code, and appends the others to `aside`."""
     for subject in subjects:
         if isinstance(subject, Input) or not subject.uncounted_notations:
             yield subject

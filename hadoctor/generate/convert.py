@@ -44,8 +44,8 @@ def _part_configurations(part: embedded.EmbeddedPart, targets: Targets) -> Itera
 
 
 def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
-    """Returns a warning at the first placeholder of a template or script in the part, if it has any. There
-    is none for a corosync.conf, crm file or CIB that is a whole file and not named like a template: the
+    """Returns a warning at the first placeholder of a template or script in the part, if it has any. There is
+    no warning for a corosync.conf, crm file or CIB that is a whole file and not named like a template: the
     real program would also treat such placeholders as text."""
     source, kind = part.source, part.kind
     is_ordinary_file = kind != PCS and source.file is source and not is_template(source.name)

@@ -90,7 +90,8 @@ class PeriodNotCoveredError(Exception):
 
 
 def history_of_period(logs: Logs, period: Period, current_time: float) -> History:
-    """Returns the incidents that overlap `period`, each from its beginning, or else its leads.
+    """Returns the incidents that overlap `period`, each from its beginning. If there are none, the history
+    has "leads" instead: the log lines of the period that look like trouble.
 
     Incidents whose evidence was partly skipped are left out. Raises PeriodNotCoveredError if the logs do
     not overlap the period."""
@@ -120,7 +121,8 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
     )
     incidents = tuple(incident for incident in within if _has_complete_logs(incident, logs))
     leads = () if incidents else _find_leads(logs.nodes, since, until)
-    # Lines that were not understood say nothing about a period that has none of them.
+    # A period without incidents is judged by itself: lines outside it that were not understood do not make it
+    # incomplete.
     complete = full_history.complete if incidents else not (leads or logs.has_lost_text)
     return full_history._replace(
         incidents=incidents, first=first, last=last, complete=complete, leads=leads

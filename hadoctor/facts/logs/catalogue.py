@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from hadoctor.facts.logs.records import SearchKey
 
 Use = Literal["node", "cause", "history", "change"]
-"""Who looks for a kind of message; see `use` in `messages/README.txt`."""
+"""The purpose for which a kind of message is searched for; see `use` in `messages/README.txt`."""
 
 _FOLDER = os.path.join(os.path.dirname(__file__), "messages")
 _DIGITS = dict.fromkeys(b"0123456789")
@@ -70,7 +70,7 @@ class MessageKind(NamedTuple):
     """The name of the symptom; by default the same as `event`."""
     wordings: list[Wording]
     use: str = "cause"
-    """Who looks for it: one or more values of `Use`."""
+    """The purposes for which it is searched for: one or more values of `Use`, separated by blanks."""
     harmless: bool = False
     """Whether it only looks like trouble."""
     quotes: bool = False
@@ -173,15 +173,17 @@ def kind_of_symptom(name: str) -> MessageKind | None:
 
 
 def clues(*uses: Use) -> dict[str, int]:
-    """Returns the clue of every wording with its number of context lines, for `records.find_clue_lines`."""
+    """Returns the texts to search a log for (`Wording.clue`), each with the number of lines before a match
+    that are also needed."""
     kinds = sorted(message_kinds(*uses).values(), key=lambda kind: kind.context)
     return {wording.clue: kind.context for kind in kinds for wording in kind.wordings}
 
 
 @cache
 def search_keys(*, pasted: bool = False) -> list[SearchKey]:
-    """Returns the search keys with which `scan.Scanner` finds the lines for `hadoctor history`: its own
-    messages, those that take others back, and samples of the cluster's other lines that look like trouble.
+    """Returns the search keys with which `scan.Scanner` finds the lines for `hadoctor history`: the messages
+    that it uses, those that cancel or confirm other messages, and samples of the cluster's other lines that
+    look like trouble.
     With `pasted`, the samples are of all programs, and include the messages that name a cause."""
     kinds = message_kinds().values()
     named = " ".join(f"{kind.until} {kind.unless} {kind.then} {kind.undone}" for kind in kinds)
@@ -322,7 +324,8 @@ SYSTEM_ERRORS = {
 def with_system_error(meaning: MessageExplanation, name: str, line: str) -> MessageExplanation:
     """Returns the explanation of a line of the kind `name`, corrected by the kernel's error in that line.
 
-    The advice of a kind is for its usual reason. It stays if the kind itself is about that error."""
+    The advice of a kind is written for the usual reason of the message, so the remedy for the kernel's error
+    replaces it. Nothing changes if the kind itself is about that error."""
     error = next((text for text in SYSTEM_ERRORS if text in line), "")
     if not error or error.lower() in f"{meaning.sentence} {message_kinds()[name].pattern}".lower():
         return meaning

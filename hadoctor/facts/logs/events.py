@@ -189,8 +189,8 @@ class Complaint(NamedTuple):
 
 def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ()) -> list[Complaint]:
     """Returns the problems that log lines report: the known ones in order of time, and then the lines that
-    look like trouble, the best lead first. `strangers` are lines of programs that the catalogue is not
-    about."""
+    look like trouble, the most severe first. `strangers` are lines of programs that the catalogue does not
+    cover."""
     catalogue = message_kinds()
     timeline = sorted(
         (
@@ -275,7 +275,8 @@ def _unread_complaints(records: Sequence[Record]) -> list[Complaint]:
         if EXIT_REASON in record.line:
             trouble = Trouble.ERROR
         if said := parse_agent_line(record):
-            # Standard error is full of chatter, so it counts only by its words.
+            # Agents print much that is harmless to standard error, so such a line counts only if its own text
+            # looks like trouble.
             if said.is_reason or (trouble_in(said.text) if said.is_stderr else trouble):
                 runs.setdefault((said.resource, said.pid), {})[said] = record
         elif trouble:
@@ -336,10 +337,10 @@ def _line_events(line: str) -> list[Event]:
             values = {"resource": named[named.lastindex or 0], **values}
         events[kind.event] = _short_event(kind, masked_line, values)
     for kind, masked_line, values in _masked_matches(line, "history"):
-        # For a kind that is also a cause, the choice above stands.
+        # A line has only one cause, which the loop above has chosen, so no further cause is added here.
         if "cause" not in kind.use or not kind.says:
             events.setdefault(kind.event, _short_event(kind, masked_line, values))
-    # The kinds of a node come first, as they are about the line as a whole.
+    # The kinds with the use "node" come first, as they are about the line as a whole.
     return sorted(events.values(), key=lambda event: event.kind not in message_kinds("node"))
 
 

@@ -1,4 +1,4 @@
-"""The one reader for failed actions: picks the lines that say why a start, stop, monitor or promotion failed.
+"""Picks the log lines that say why a start, stop, monitor or promotion of a resource failed.
 
 An exit reason is only the agent's last message, and often just a symptom. The cause is in the agent's other
 output, in the journal of the unit, or in the service's own log. This module also runs under Python 3.6, so
@@ -24,6 +24,7 @@ SLACK_SECONDS = 1.0
 _PERIOD_LINES_MAX = 300
 """How many lines of a service count from the beginning of an action, and how many before its end."""
 _LASTING_SECONDS = 15.0
+"""An action only counts as a success if no action of its resource fails within this many seconds."""
 UNIT_STATES = ("failed", "inactive")
 """The exit reasons of a systemd resource, which are only the state of its unit."""
 STOPPED, CRASHED = "stopped", "crashed"
@@ -66,12 +67,12 @@ class ActionLog(NamedTuple):
     time: float
     """When the action ended; 0 if the logs do not say."""
     lines: tuple[LoggedLine, ...] = ()
-    """The first real error first."""
+    """The lines that explain the failure. The first is the earliest error that is not just a consequence."""
     by_service: bool = False
     """Whether the first line comes from the service itself. It then outranks the exit code and the exit
     reason."""
     ending: str = ""
-    """STOPPED or CRASHED, if the logs show it. With STOPPED, the first line is the one that does."""
+    """STOPPED or CRASHED, if the logs show it. With STOPPED, the first of `lines` is the request to stop."""
     node: str = ""
     """The node that Pacemaker names in its result."""
 
@@ -112,7 +113,7 @@ def read_action(
         stop = _stop_request(action, sources, runs)
         if stop and ending != CRASHED:
             return ActionLog(action.resource, action.task, ended, (stop,), True, STOPPED, node)
-    # A running service logs the errors of its clients, too.
+    # A running service logs the errors of its clients, too, so only severe errors explain a failed monitor.
     severe = action.task == "monitor"
     errors = [
         line
@@ -214,8 +215,8 @@ def executions(records: Sequence[Record], resource: str = "") -> Iterator[Execut
 
 
 def _find_execution(action: FailedAction, runs: Sequence[Execution]) -> Execution | None:
-    """Returns the failed execution that is nearest in time. The status has the time at which an agent began,
-    but that at which a unit ended."""
+    """Returns the failed execution that is nearest in time. The cluster status shows when an agent's action
+    began, but when a systemd unit's action ended, so both times are compared."""
 
     def distance(run: Execution) -> float:
         if not (action.time and run.ended):
@@ -265,6 +266,7 @@ def _usual_records(
 
 
 def _shape(line: str) -> str:
+    """Returns the message of a line without digits and blanks, so that repeated messages compare equal."""
     return re.sub(r"[\d\s]+", "", message_of(line))
 
 
@@ -439,7 +441,8 @@ def _records_of(
         last += 1
     began = (run.began or run.ended - FINAL_SECONDS) // 1
     during = (record for record in records[first : run.position] if not 0 < record.time < began)
-    # The output of this action is logged after its result, but the agent's own lines there are of the next.
+    # Pacemaker logs the output of this action after its result. But lines that the agent itself logs at that
+    # point belong to the next action.
     after = records[run.position : last + 1]
     return [*during, *(record for record in after if not _AGENT_LOG.search(record.line))]
 
@@ -495,7 +498,7 @@ def _unit_run(
 
 def _last_words(run: Sequence[Record], origin: str, *, crashed: bool) -> list[LoggedLine]:
     """Returns the last two lines of a service that logged no error, or else what systemd said about its
-    end. If a running service was killed, only that counts."""
+    end. If a running service was killed, only systemd's lines about the kill are returned."""
     own = [record for record in run if record.program != "systemd"]
     ends = [record for record in run if record.program == "systemd"]
     ends = [record for record in ends if not _UNIT_STARTS.search(record.line)]

@@ -94,7 +94,7 @@ class Incident(NamedTuple):
     lost: tuple[str, ...] = ()
     """The nodes that left the cluster, or whose daemons died."""
     absent: tuple[str, ...] = ()
-    """Those of them that have neither rejoined nor tried to by the end of the logs."""
+    """The nodes in `lost` that have neither rejoined nor tried to rejoin by the end of the logs."""
     suspect: str = ""
     """What probably made a resource fail, as a clause that can follow "because"."""
 
@@ -141,4 +141,4 @@ class History(NamedTuple):
     """False if lines may be missing or were not understood. No incident then says that something did not
     happen."""
     leads: tuple[Lead, ...] = ()
-    """If there is no incident: the lines that say that the period was not quiet, the best lead first."""
+    """If there is no incident: the lines of the period that look like trouble, the most severe first."""

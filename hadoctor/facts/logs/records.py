@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 if TYPE_CHECKING:
     SearchKey = tuple[str, list[list[str]], str, int]
     """The search key of a wording in the catalogue: its clue (a text that every matching line contains),
-    its `needs`, the name of its kind, and the kind's number of context lines."""
+    its `Wording.required_texts`, the name of its kind, and the kind's number of context lines."""
 
 LINE_MAX = 2000
 """The number of characters after which a log line is cut off."""
@@ -58,8 +58,9 @@ def known_host(host: str) -> str:
 def read_text_log(
     text: str, clues: Mapping[str, int], now: float, zone: int | None
 ) -> Iterator[Record]:
-    """Yields the lines with a clue from syslog, the text output of journalctl, pacemaker.log or
-    corosync.log. See `line_time` for `now` and `zone`."""
+    """Yields the lines that contain one of the search texts in `clues` (see `find_clue_lines`). The log is
+    syslog, the text output of journalctl, pacemaker.log or corosync.log. See `line_time` for `now` and
+    `zone`."""
     lines = text.split("\n")
     for number in find_clue_lines(clues, lines):
         line = lines[number][:LINE_MAX].rstrip("\r")

@@ -41,8 +41,8 @@ CLUE_MARK, STRETCH_START, STRETCH_END, SKIPPED = " ", "[", "]", "~"
 """The marks of kept lines: a line with a clue, the first and the last line of a stretch, and either end of
 a part that was dropped."""
 _MAX_SILENCES = 100
-"""The maximum number of silences for each host in a block. It also limits the numbers of hosts and of
-starts."""
+"""The maximum number of silences for each host in a block. It also limits how many hosts, and how many boots
+and starts of corosync, are considered in a block."""
 _NEARBY_LINES = 60
 """Silences are only searched for within this many lines of a rare message, a boot or a start of
 corosync."""
@@ -325,8 +325,8 @@ def with_numeric_pid(line: str) -> str:
 
 
 def _last_of_each(shapes: list[bytes], chosen: set[bytes]) -> list[int]:
-    """Returns the index of the last line of each chosen shape, in order. Earlier ones may have been taken
-    back since."""
+    """Returns the index of the last line of each chosen shape, in order. The last line is chosen because a
+    later message may have cancelled the earlier ones."""
     indexes = compress(count(), map(chosen.__contains__, shapes))
     return sorted({shapes[at]: at for at in indexes}.values())
 

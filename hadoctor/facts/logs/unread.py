@@ -63,7 +63,7 @@ _NO_FAILURE = re.compile(
 
 
 def trouble_in(line: str) -> Trouble:
-    """Returns how much a line looks like trouble. A program that logs it as info or debug is believed."""
+    """Returns how much a line looks like trouble. A line with the level info or debug never does."""
     line = _NO_FAILURE.sub("", line[:LINE_MAX])
     level = _stated_level(line)
     if level is not None and level is not Trouble.NOTICE:

@@ -193,7 +193,7 @@ class NeedKind(Enum):
     TEST = "test"
     """The service's own test of its configuration."""
     REPLICA = "replica"
-    """Current data."""
+    """An up-to-date copy of the replicated data on this node."""
 
 
 @never_compared
@@ -239,7 +239,8 @@ class BoundPort(NamedTuple):
 
 @never_compared
 class Readiness(NamedTuple):
-    """The needs of each resource on a node. They are only checked with --probe, --all or --on."""
+    """What each resource needs in order to start on a node. The needs are only checked with --probe, --all or
+    --on."""
 
     node: str = ""
     """Pacemaker's name for the node."""
@@ -283,10 +284,12 @@ def start_obstacles(
     for need in needs:
         other = known.get(need[:2], Need(need.kind, need.name))
         differs = bool(name) and not (other.problem or other.unchecked)
-        # What only this node's configuration names may just look like a path. A test that passes decides.
+        # A string that only this node's configuration has may look like a path without being one. So the
+        # missing file is ignored if the service's own test of its configuration passes.
         if passes and need.kind is NeedKind.FILE and need[:2] not in known:
             differs = False
-        # The active node runs in spite of the same error.
+        # If the active node shows the same error and the resource runs there, the error is not certain to
+        # prevent a start.
         certain = need.certain and not (other.unchecked and other.lines == need.lines)
         is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
         if need.unchecked or (need.problem and (certain or differs)):

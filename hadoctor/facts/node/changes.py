@@ -1,6 +1,7 @@
 """What has changed on a node recently, and when its problems began.
 
-On a healthy node, only the origins of its settings are collected. All times are by the node's own clock."""
+On a healthy node, only the origins are collected: who made a deliberate setting such as a standby, and when.
+All times are by the node's own clock."""
 
 from __future__ import annotations
 

@@ -388,7 +388,8 @@ def summarize_failure(failure: Failure) -> str:
 
 
 def failed_action(failure: Failure) -> FailedAction:
-    """Returns a failure as a question for `read_action`. Its time is read as if it were UTC."""
+    """Returns a failure in the form that `read_action` takes to search the logs for its cause. Its time is
+    read as if it were UTC."""
     return FailedAction(
         without_instance_number(failure.resource),
         failure.task,

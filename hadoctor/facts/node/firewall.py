@@ -254,18 +254,18 @@ class RunningService(NamedTuple):
     unit_state: str = ""
     """The unit's ActiveState, or `auto-restart` while systemd waits to start it again."""
     programs: tuple[str, ...] = ()
-    """The names of which at least one process must have one; empty if they are not known."""
+    """The process names of the service, of which at least one must be running; empty if unknown."""
     processes: int = 0
     frozen: bool = False
     """Whether all its processes are stopped by a signal."""
     age: float = 0.0
     """Seconds since its oldest process started."""
     is_server: bool = False
-    """Whether the catalogue says that it listens for clients."""
+    """Whether it listens for clients, according to hadoctor's catalogue of known services."""
     usual_ports: tuple[int, ...] = ()
     """Its ports according to the CIB or the catalogue. Web servers and proxies have none."""
     in_kernel: bool = False
-    """Whether it is found by its ports, because no process has its sockets."""
+    """Whether it runs in the kernel. No process has its sockets then, so they are found by their ports."""
     replicates: bool = False
     listeners: tuple[Listener, ...] = ()
     addresses: tuple[str, ...] = ()
@@ -319,7 +319,8 @@ class RunningService(NamedTuple):
 
 @never_compared
 class RunningServices(NamedTuple):
-    """The units, and the services from the catalogue. There are none while the cluster is busy."""
+    """The resources running on this node that are systemd units, or are in the catalogue of known services.
+    The list is empty while the cluster is busy."""
 
     services: tuple[RunningService, ...] = ()
 
@@ -377,7 +378,7 @@ def _closed_port(
         closed = [
             closed_port(rules, literal, port, arriving, peers) for port in (main or ports)[:8]
         ]
-        # Of several unknown ports, the lowest counts if a rule blocks it by its number.
+        # If none of the ports is a usual one, it is enough that a rule blocks the lowest by its number.
         is_singled_out = not main and closed[0] and closed[0].by_number
         results.append(closed[0] if all(closed) or is_singled_out else None)
     return results[0] if results and all(results) else None

@@ -1,4 +1,4 @@
-"""What the probes could not find out, and which of these gaps hide an invariant of a healthy cluster."""
+"""What the probes could not find out, and which of these gaps keep a cluster from being called healthy."""
 
 from __future__ import annotations
 

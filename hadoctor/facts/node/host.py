@@ -284,7 +284,7 @@ def _format_memory_size(size: int) -> str:
     swap=Field("swap", convert=_format_memory_size),
 )
 class Memory(NamedTuple):
-    """From /proc/meminfo, in bytes."""
+    """The memory and swap space of the host in bytes, from /proc/meminfo."""
 
     total: int
     available: int
@@ -385,7 +385,7 @@ class Inventory(NamedTuple):
     accounts: Mapping[str, str] | None = None
     """The users and groups of the cluster and its resources."""
     settings: tuple[str, ...] | None = None
-    """The lines of small files of the host, each after its path."""
+    """The lines of the host's small configuration files, each prefixed with the path of its file."""
     files: tuple[UsedFile, ...] | None = None
     packages: Mapping[str, str] | None = None
 

@@ -40,7 +40,7 @@ class Absent(NamedTuple):
 
 
 class Alive(NamedTuple):
-    """The data of a finding about missing nodes that have all given a sign of life."""
+    """The `Finding.data` of a finding about missing nodes, if the hosts of all of them are known to be up."""
 
     names: tuple[str, ...]
 

@@ -1,4 +1,4 @@
-"""The one model of replication: for each promotable resource, who is primary, who is current, who follows.
+"""The replication of each promotable resource: which node is primary, and which nodes have current data.
 
 It is read from the promotion scores and node attributes that the agents set. Where those say nothing, as
 with Redis, the probes ask the service (`ReplicaReports`)."""
@@ -41,7 +41,7 @@ _PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1
 
 class CopyState(Enum):
     FOLLOWS = "follows"
-    """It receives what the primary writes; without a primary, it did so until the end."""
+    """The copy receives what the primary writes. If there is no primary, it followed the last one."""
     LATEST = "latest"
     """It is the primary, or was the last one."""
     CATCHING_UP = "catching up"
@@ -276,7 +276,8 @@ class _CopyReader:
         name = name or score_attribute(self.id)
         line = f"{node}: {name}={known[name]}" if name in known else ""
         report = ReplicaReport(self.id, node, state, text, "crm_mon -1 -A", line)
-        # The agent of Redis offers every instance for promotion, so there no answer is an objection, too.
+        # The agent of Redis offers every instance for promotion, so with Redis even a report with an unknown
+        # state is a reason not to promote the replica.
         answered = asked and (asked.state is not CopyState.UNKNOWN or self.kind == "redis")
         if asked and answered and self.primaries and not promoted:
             report = asked

@@ -286,8 +286,9 @@ class QuorumState(NamedTuple):
         if not device or any(voter.nodeid == 0 and voter.votes for voter in self.voters):
             return missing
         # A quorum device exists, but is not shown as voting, so some of the missing votes may be its own.
-        # It has one vote, or one less than the nodes. Only if more are missing than it can have must a node
-        # be missing; one vote is then put down to the device. If no voters are listed, nothing can be told.
+        # The device has one vote, or one less than the nodes. A node is certainly missing only if more votes
+        # are missing than the device can have; one of them is then attributed to the device. If no voters are
+        # listed, it is unknown whose votes are missing.
         node_votes = sum(voter.votes for voter in self.voters)
         return missing - 1 if node_votes and missing > max(1, node_votes - 1) else 0
 

@@ -191,7 +191,8 @@ class Service(NamedTuple):
 
     @property
     def blockage(self) -> str:
-        """Returns what keeps systemd from starting it, to follow its name; empty if no other unit does."""
+        """Returns which other unit keeps systemd from starting this one, as a phrase such as "requires X,
+        which has failed"; empty if there is none."""
         if not self.blockers:
             failed = ", ".join(self.failed_requirements)
             return failed and f"requires {failed}, which has failed"

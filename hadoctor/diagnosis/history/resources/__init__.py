@@ -70,7 +70,8 @@ class IncidentFormatter:
         outages, unknown_outages = self.services.outages(chain)
         effect = effect and _downtime_clause(chain, outages) + effect
         if isinstance(root, NodeLoss):
-            # The recovery after a fencing goes without saying, unless a later change moved resources again.
+            # Resources are expected to move after a fencing, so that is only mentioned if a later change
+            # moved them again.
             moved = f"; {effect}" if effect and (chain.changes or not root.incident.fenced) else ""
             incident = root.incident._replace(
                 cause=root.incident.cause + _later_failure_clause(chain) + moved

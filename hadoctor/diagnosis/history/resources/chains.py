@@ -388,7 +388,7 @@ class _ChainBuilder:
         if is_too_active and (loss_chain := self._chain_of_healed_split(plan.time, SHORT_DELAY)):
             return loss_chain
         if action.due_to == "no quorum" and self._losses:
-            # Quorum went with the latest loss of a node.
+            # The latest loss of a node is what cost the cluster its quorum.
             return max(self._losses.values(), key=lambda entry: entry[0].earliest)[1]
         if failed := self._unhandled_failures.get(action.resource):
             return (

@@ -22,7 +22,7 @@ from hadoctor.phrase import listed, quoted
 def steps_of_chain(
     chain: CausalChain, services: ServiceTimeline, evidence: FailureEvidence
 ) -> list[Step]:
-    """Returns the important steps of a chain, in order of time."""
+    """Returns the important steps of a chain, in order of time. The `decisive` ones show its cause."""
     steps = [
         step
         for trigger in (chain.root, *chain.changes)
