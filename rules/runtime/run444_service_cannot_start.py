@@ -38,7 +38,7 @@ While you are editing the configuration.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.applications import Takeovers
-from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
 from hadoctor.finding import Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -50,10 +50,7 @@ from ._obstacles import by_resource_on, obstacle_finding
 def service_cannot_start(
     takeovers: Takeovers, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
-    here, places = (
-        takeovers.node,
-        {resource.id: resource.nodes for resource in by_resource(cluster)},
-    )
+    here, places = takeovers.node, {item.id: _working_nodes(item) for item in by_resource(cluster)}
     for own in by_resource_on(here, takeovers.restarts, pacemaker):
         name = own[0].resource
         if any(action[:3] == (name, "start", here) for action in cluster.operations):
@@ -74,3 +71,15 @@ def service_cannot_start(
             fix=finding.fix and guided(f"{finding.fix.title}; then: {cleanup}"),
             causes=Condition.RESOURCE_DOWN,
         )
+
+
+def _working_nodes(resource: Instances) -> set[str]:
+    """Returns the nodes on which a resource runs. Pacemaker also counts it as active from a failed start until
+    the end of the stop that follows."""
+    not_started = {failure.node for failure in resource.failures if failure.task == "start"}
+    return {
+        node
+        for instance in resource.instances
+        for node in instance.nodes
+        if not (node in not_started and (instance.failed or instance.is_in_transition))
+    }
