@@ -265,8 +265,10 @@ def stopped_unfencing_device(cluster: ClusterState) -> str:
     return next((status.id for status in statuses if status.first.agent in UNFENCING_AGENTS), "")
 
 
-def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | Unknown) -> Finding:
-    """Returns the finding with a note that quotes what the agent logged.
+def with_agent_error(
+    finding: Finding, failures: Sequence[Failure], log: Log | Unknown, named: str = ""
+) -> Finding:
+    """Returns the finding with a note that quotes what the agent logged. `named` is as for `describe_failure`.
 
     Many agents give Pacemaker no reason for a failure, or only a symptom."""
     # A failed stop often only follows from the start whose log has the cause.
@@ -281,7 +283,9 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
                 # `common` is the part of the message that is the same on all nodes.
                 finding = finding._replace(message=message, common=finding.message)
             else:
-                finding = finding.quoting(failure.node, quote_line(failure.logged[0]))
+                program = "the service" if failure.by_service else "its agent"
+                source = program if failure.node == named else failure.node
+                finding = finding.quoting(source, quote_line(failure.logged[0]))
             return finding._replace(notes=(note, *finding.notes))
     unexplained = {
         (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))

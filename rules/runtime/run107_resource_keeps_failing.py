@@ -38,6 +38,8 @@ If you have just corrected the cause, or the earlier failures were long ago: the
 * crm_mon of 2.1.5 and 3.0.0, with a service that exits soon after each start
 """
 
+from functools import partial
+
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
@@ -45,7 +47,7 @@ from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 
-from ._trouble import TroubleKind, find_troubles, with_agent_error
+from ._trouble import TroubleKind, describe_failure, find_troubles, with_agent_error
 
 MIN_FAILURES = 3
 RECENT_SECONDS = 300
@@ -69,5 +71,6 @@ def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Finding
                     f"resource '{trouble.instances.id}' has failed {count.failures} times on {count.node},"
                     f" the last time {ago(count.age)}",
                     "the cluster restarts it each time, which interrupts the service",
+                    describe=partial(describe_failure, named=count.node),
                 )
-                yield with_agent_error(finding, failures, log)
+                yield with_agent_error(finding, failures, log, count.node)

@@ -64,4 +64,4 @@ def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings
             "a failover to that node does not work",
             describe=partial(describe_failure, named=nodes),
         )
-        yield with_agent_error(finding, trouble.failures, log)
+        yield with_agent_error(finding, trouble.failures, log, nodes)

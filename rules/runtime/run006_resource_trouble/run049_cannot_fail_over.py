@@ -104,4 +104,4 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
                 correction = correction_of(failure.logged[0], failure.ending, failure.node)
                 cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
                 finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
-            yield with_agent_error(finding, (failure,), log)
+            yield with_agent_error(finding, (failure,), log, failure.node)
