@@ -156,7 +156,8 @@ class AddressReader:
     def __init__(self, values: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
         self._values = values
         self._platform = platform
-        # The addresses in use, each with the words that end the error message "10.0.0.1 is …".
+        # The addresses in use, each with a phrase for the error about a duplicate, as in "10.0.0.1 is the
+        # address of 'node1'".
         self._used = {
             address: f"the address of '{node.name}'" for node in nodes for address in node.addresses
         }

@@ -255,7 +255,7 @@ def format_value(value: object) -> str:
     try:
         return _truncate(repr(value))
     # Python refuses to print an integer with thousands of digits.
-    except ValueError:  # a number with more digits than Python prints
+    except ValueError:
         return "that number"
 
 

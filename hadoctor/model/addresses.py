@@ -88,8 +88,8 @@ def is_bindnetaddr_overridden(corosync: Corosync, number: int) -> bool:
 
 
 class AddressUse(NamedTuple):
-    """An address in the file. `blocks` is the effect if corosync cannot use the address; None if corosync
-    then silently ignores it."""
+    """An address in the file. `blocks` is the stage at which corosync fails if it cannot use the address
+    (loading the file, or starting); None if corosync then silently ignores it."""
 
     key: str
     """`ringN_addr`, `bindnetaddr` or `mcastaddr`."""

@@ -1,7 +1,8 @@
 """Groups corosync.conf files by cluster, and finds conflicts between clusters and differences within a
 cluster.
 
-Files are never compared in pairs: values that must be equal are the keys of a dictionary."""
+To stay fast with many files, it finds equal values by dictionary look-ups, and never compares every pair of
+files."""
 
 from __future__ import annotations
 

@@ -336,9 +336,8 @@ class _Loader:
                     self.store(entry, f"totem.interface.{self.link}.member.{number}")
                 # Up to 3.1.9, the end of a subsection also gets here, while the interface section is still
                 # open.
-                if (
-                    not is_state_section
-                ):  # texts are discarded, numbers are kept until the section ends
+                # corosync then discards the collected texts, but keeps the numbers until the section ends.
+                if not is_state_section:
                     self.interface = {
                         key: entry
                         for key, entry in self.interface.items()

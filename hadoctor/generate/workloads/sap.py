@@ -235,7 +235,8 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         elements=(
             *_instance_group(ascs, provider, cluster),
             *_instance_group(ers, provider, cluster),
-            # Finite, because ASCS must be able to start next to the ERS when its own node is lost.
+            # The score is finite, because ASCS must be able to start next to the ERS when its own node is
+            # lost.
             ColocationSpec("ers-avoids-ascs", "-5000", "ers-group", "ascs-group"),
             OrderSpec(
                 "ascs-before-ers-stops",

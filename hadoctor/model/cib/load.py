@@ -47,7 +47,8 @@ class LoadedCib(NamedTuple):
 
     @property
     def accepted(self) -> bool:
-        """Returns whether Pacemaker accepts the CIB. Text that it only drops does not prevent that."""
+        """Returns whether Pacemaker accepts the CIB. Stray text between elements, which it silently drops, is
+        no reason for a rejection."""
         return not any(refusal.rejects_configuration for refusal in self.refusals)
 
 

@@ -50,7 +50,7 @@ class LoadedCrm(NamedTuple):
     """The first place that shows that the text is a pasted session rather than a file to load. If there is
     such a place, the text was read as the commands of that session."""
     commented: bool = False
-    """Whether the shell would treat the whole session as comments."""
+    """Whether the shell would treat the whole pasted session as comments, and so accept it as a file."""
     variables: tuple[Span, ...] = ()
     """Statements of a script that contain shell variables; they are not read."""
     batch: bool = False

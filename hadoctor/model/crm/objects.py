@@ -184,7 +184,7 @@ class CrmObject:
                 self._firsts.setdefault(descendant.tag, descendant.id)
 
     def changed(self) -> None:
-        """Clears the caches after the element was replaced."""
+        """Clears the caches. Call it after `element` was replaced."""
         self._firsts = None
         self.index = None
 

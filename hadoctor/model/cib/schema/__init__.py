@@ -2,7 +2,8 @@
 
 The RELAX NG files that Pacemaker ships are written here as data, so that hadoctor can give its own
 messages. `shape` defines the building blocks, `resources` and `constraints` describe those sections, and
-`grammar` describes the others and assembles one version of the schema.
+`grammar` describes the others and assembles one version of the schema. A "shape" describes an element in
+all versions of the schema, and a "form" is that shape reduced to one version.
 
 The data cover pacemaker-1.0.rng to pacemaker-4.0.rng (3.9 is the newest in 2.1.5). A configuration is
 rejected exactly if libxml2 rejects it with the same schema."""

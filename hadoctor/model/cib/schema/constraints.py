@@ -1,4 +1,6 @@
-"""The schema of constraints, their resource sets, and rules."""
+"""The CIB's schema for constraints, their resource sets, and rules, written as data (see `shape`).
+
+`since` is the first version of the schema with an item, and `until` the first version without it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Assembles one version of the CIB's schema from the shapes of all elements.
+"""Assembles one version of the CIB's schema from the shapes of all elements. A shape lists the attributes and
+children that an element may have.
 
 This module also has the shapes of `<cib>`, `<configuration>`, and all sections except resources and
 constraints."""

@@ -1,4 +1,6 @@
-"""The schema of resources, and of the sets of name-value pairs."""
+"""The CIB's schema for resources and for sets of name-value pairs, written as data (see `shape`).
+
+`since` is the first version of the schema with an item, and `until` the first version without it."""
 
 from __future__ import annotations
 

@@ -143,9 +143,8 @@ def _new_round_trip(
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")
 REFERABLE_TAGS = frozenset({"utilization", "rule", "operations"})
-"""The tags of the elements that the shell prints with `$id=` if something refers to them. It records
-references to other lists under a name that it never looks up; `_parse_statement` records those with an
-empty tag."""
+"""The tags of the elements that the shell prints with `$id=` if something refers to them. A reference to any
+other kind of list has no effect on the shell's output, so `_parse_statement` records it with an empty tag."""
 
 
 class RoundTripState(NamedTuple):

@@ -336,7 +336,7 @@ def _pair_with_id(cursor: Cursor, at: int, text: str, bare: bool) -> Element | N
     pair = Element("nvpair", cursor.source, word.start, word.end)
 
     def part(group: int, *, has_name: bool = False) -> Value:
-        # The offset of the name; -1 is NOWHERE.
+        # The offset of the name in the source; -1 (`NOWHERE`) if the value has no name before it.
         start = word.place(0, 0)[0] if has_name else -1
         return Value(match[group], *word.place(*match.span(group)), start)
 
