@@ -66,7 +66,7 @@ class _StoppedError(BaseException):
 
 
 class Fixer:
-    """Applies fixes to the subjects that pass through it, and records what it has done."""
+    """Applies fixes to subjects (inputs with their facts), and records what it has done."""
 
     def __init__(
         self, rules: RuleSelection, targets: Targets, settings: Settings, options: FixOptions
@@ -162,7 +162,7 @@ class Fixer:
         if not any(split_uncounted([subject], [])):
             return subject
         path, kind = subject.source.name, subject.input.kind
-        # `read` has the original bytes of a damaged file, for which `source` is the restored text.
+        # `original_bytes` is set only for a damaged file, whose `source` is the restored text.
         data = subject.original_bytes or subject.source.file.data
         if subject.allows is allow_no_edit:
             self.lines.append(
@@ -195,8 +195,8 @@ class Fixer:
             title = dropped.finding.fix and dropped.finding.fix.title
             why = f"'{title}' would not help, or cause a new error"
             self.lines.append(printable(f"{path}: {dropped.code}: not fixed: {why}"))
-        # While corosync cannot read some line, `fix` holds back the fixes that remove lines. These are
-        # the ones that are still open, but were neither dropped nor declined.
+        # While corosync cannot read some line, `fix` holds back the fixes that remove lines. They are
+        # recognised here as the fixes that are still open, but were neither dropped nor declined.
         unfixed = {reported.code for reported in fixable_findings(fixed.report, frozenset(allowed))}
         if not self.options.ask and (
             unfixed := unfixed.difference(dropped.code for dropped in fixed.dropped)

@@ -247,10 +247,13 @@ def run_check(options: Options) -> NoReturn:
         fixer = Fixer(rules, targets, settings, fix_options)
     subjects = _read_subjects(options, config, targets, unread, fixer)
     checked: list[Subject] = []
+    # Findings in some kinds of files in a folder, such as documents, do not affect the exit code (see
+    # --count). These inputs are set aside in `uncounted`, and checked in a second run.
     uncounted: list[Subject] = []
     subjects = record_subjects(split_uncounted(subjects, uncounted), checked)
-    # Findings are not streamed with a baseline, which needs all of them to recognize renamed files, or with
-    # a fixer, which may print the text.
+    # `streamed` prints each finding as soon as it is final. That is not done with a baseline, which needs all
+    # findings to recognize renamed files, with a fixer, which may print the fixed text, or in an upgrade
+    # check.
     streamed = None if baseline or fixer or targets.distribution else streaming_writer(options)
     with fixer.handling_stops() if fixer else nullcontext(), _progress("checking", options):
         report = run(
@@ -297,8 +300,8 @@ def run_check(options: Options) -> NoReturn:
 
 
 def _progress(activity: str, options: Options) -> AbstractContextManager[None]:
-    """Shows progress, except between streamed lines and while the user may be typing: a command before the
-    pipe can ask for a password."""
+    """Shows progress, unless findings are printed as they are found or the user may be typing. The latter
+    includes reading standard input, as the command before the pipe can ask for a password."""
     busy = options.ask or "-" in options.paths or options.format == "json-lines"
     if busy or not sys.stderr.isatty():
         return nullcontext()
@@ -503,6 +506,7 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
         from hadoctor.report.monitoring import state
 
         return state(report)
+    # `broken` lists the rules that have raised an exception.
     if report.broken:
         return Exit.INTERNAL
     if fixer is not None and fixer.failed:

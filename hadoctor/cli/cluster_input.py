@@ -49,7 +49,8 @@ class ClusterInput(NamedTuple):
     only_file: bool = False
     """Whether the input has nothing but the configuration."""
     down: tuple[tuple[str, RunningService], ...] = ()
-    """The services that are down although Pacemaker shows them as running, each after its live node."""
+    """The services that are down although Pacemaker shows them as running, as pairs of the node's name and
+    the service. Only live nodes are checked for them."""
 
     @property
     def shell(self) -> Shell:

@@ -296,6 +296,7 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
     allowed = [code for text in allow for code in text.upper().split(",")]
     with showing_progress("generating and checking the files"):
         generated = generate_files(cluster, allowed)
+    # `broken` has the reasons why the generated files could not be checked.
     for broken in generated.broken:
         say(broken)
     if generated.broken:

@@ -39,8 +39,9 @@ class Collector:
     """Collects snapshots and diagnoses them, as often as needed and always with the same rules.
 
     `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
-    node. With `account`, it also reads the incidents of live nodes and the running transition, which
-    repairs do not need."""
+    node. With `account`, the report also gets an account of what has happened and what the cluster is doing
+    now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
+    that."""
 
     def __init__(
         self,
@@ -228,8 +229,8 @@ def run_diagnose(
 
 
 def _without_expected_gaps(report: Report) -> Report:
-    """Returns the report without the gaps that some bundle tools always leave, so that these do not change
-    the exit code."""
+    """Returns the report without the gaps (parts of a node's state that could not be checked) that some
+    bundle tools always leave, so that these do not change the exit code."""
     from hadoctor.collect.bundle.tree import NOT_COLLECTED
     from hadoctor.facts.node.gaps import ClusterPart
 

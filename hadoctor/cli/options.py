@@ -269,8 +269,9 @@ DEFAULT_OPTIONS = Options()
 
 
 def with_diagnosis_paths(options: Options, *, is_other_host: bool) -> Options:
-    """Returns the options with the paths at which `diagnose` looks for a settings file. If the cluster is
-    `is_other_host`, there are none: settings next to this node's corosync.conf do not apply to it."""
+    """Returns the options with the paths at which `diagnose` looks for a settings file. `is_other_host` says
+    that another machine is diagnosed. There are no paths then, as the settings next to this node's
+    corosync.conf do not apply to that machine."""
     return options._replace(paths=() if is_other_host else DEFAULT_PATHS)
 
 

@@ -80,7 +80,8 @@ def write_report(
     repairing: bool = False,
 ) -> None:
     """Writes a report or a diagnosis in the chosen format. `plan` has the repairs that a diagnosis in the
-    human format can offer. With `repairing`, it does not suggest looking for repairs."""
+    human format can offer. `repairing` says that --fix is already running, so the report does not suggest
+    it."""
     from hadoctor.report import renderer
 
     report, diagnosis = _report_and_diagnosis(result)

@@ -55,7 +55,10 @@ def run_repairs(
 
 
 class RepairLoop(Dialogue):
-    """One run of repairs. It records what was planned, shown and done."""
+    """One run of repairs. It records what was planned, shown and done.
+
+    A job is a repair on one node, the copy of a file to a node, or a rollout, which is a sequence of steps on
+    several nodes."""
 
     def __init__(
         self,
@@ -207,7 +210,7 @@ class RepairLoop(Dialogue):
         refusal = self.stop_consent.refusal(yes=self.consent.yes) if job.stops_cluster else ""
         return f"not applied: {refusal}" if refusal else ""
 
-    # Interrupted runs come first: only after them is it clear what else is needed.
+    # Interrupted runs are dealt with first, as it is only clear afterwards which other repairs are needed.
 
     def _recover(self, sessions: Sessions) -> bool:
         """Reports the repairs that were interrupted, and finishes interrupted rollouts. Returns whether
@@ -380,6 +383,7 @@ class RepairLoop(Dialogue):
             self.show(jobs.remaining_steps(title, steps))
         node_plans = self.planned.by_node
         self.show(jobs.node_plan_lines(node_plans))
+        # `doubtful` has the nodes that may have a wrong copy of the file.
         suspect_nodes = {name for file in self.planned.proposals for name in file.doubtful}
         if names := ", ".join(sorted(self.planner.causes().keys() & suspect_nodes)):
             self.say(f"for other repairs on {names}, run this again when the files are in use")

@@ -59,8 +59,8 @@ _INTERRUPTED_TEXT = (
     "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
 )
 _LOSSES_WITHOUT_ROLLBACK = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
-"""The losses that do not cause a rollback: it would not make up for them, but only disrupt the services
-again."""
+"""A loss is a way in which the cluster is worse off after a job than before. These kinds do not cause a
+rollback, which would not make up for them, but only disrupt the services again."""
 
 
 class JobResult(NamedTuple):
@@ -211,7 +211,8 @@ class JobRun:
         )
 
     def _fresh_report(self) -> Report:
-        """Diagnoses again and returns the report, without the errors that the job has only revealed."""
+        """Diagnoses again and returns the report. It leaves out the errors that the job has not caused but
+        only made visible, such as faults behind a firewall that it has opened."""
         self._planner.diagnose_again()
         answering = {node.name for node in self._planner.diagnosis.snapshots.members}
         for name in set(self._nodes) - answering:
@@ -311,8 +312,8 @@ class Consent(NamedTuple):
         return "" if self.yes or ask_yes_or_no(printable(question)) else "skipped"
 
     def _selects(self, job: Job) -> bool:
-        """Returns whether --select names a rule of the job, or its group. A prefix such as PCM is not
-        specific enough."""
+        """Returns whether --select names a rule whose finding the job cures, or the group of that rule. A
+        prefix such as PCM is not specific enough."""
         rules = filter(None, (rule_of(symptom.code) for symptom in job.cures))
         return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
 

@@ -138,7 +138,8 @@ class RepairPlanner:
         with showing_progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
-                # Without ssh, rollouts are predicted from this node's view of the cluster.
+                # The gate predicts the effect of a change. Without ssh, it must predict the procedures for
+                # several nodes (rollouts) from this node's view of the cluster.
                 gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 planned = repair_plan(
@@ -158,8 +159,8 @@ class RepairPlanner:
             plans = self._node_plans(files)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
-            # Repairs that open blocked links come first, so their findings need no procedure for the
-            # cluster.
+            # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
+            # for the findings that they cure.
             cured_by_opening = {
                 cure.key for repair in repairs if opens_links(repair.cures) for cure in repair.cures
             }

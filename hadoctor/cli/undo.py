@@ -135,8 +135,7 @@ def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoIte
             record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
         )
     entry, reversibility = record.entry, record.reversibility
-    # An open state means that the repair is half done. An open reversibility means that an undo is
-    # possible.
+    # `state.open` means that the repair is half done. `reversibility.open` means that an undo is possible.
     irreversible = not entry.state.open and not reversibility.open
     # A journal of an older release may list a repair as undone although it cannot be undone.
     state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
@@ -183,8 +182,8 @@ def report_outcome(
     item: UndoItem, why: str, worse: Sequence[str], *, undone: bool, skipped: bool
 ) -> None:
     """Prints the outcome of an undo, and exits with an error if it is incomplete. `why` says what was not
-    undone. `worse` has the losses that were not predicted. `skipped` says whether newer repairs were
-    skipped."""
+    undone. `worse` has the unpredicted ways in which the cluster is now worse off. `skipped` says whether
+    newer repairs were skipped."""
     if worse:
         say(printable(f"the cluster is not as before: {'; '.join(worse)}; run 'hadoctor diagnose'"))
     if not undone:
@@ -257,7 +256,7 @@ def undo_repair(
 
 class _UndoRun:
     """One run of `hadoctor undo`. `options` are the words of the command line that name the nodes. They are
-    empty for this node alone, which cannot undo a rollout."""
+    empty without --all and --on; a rollout (a change of the whole cluster) cannot be undone then."""
 
     def __init__(
         self,

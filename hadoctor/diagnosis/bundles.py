@@ -1,4 +1,6 @@
-"""Turns support bundles and saved facts into the snapshots of one cluster."""
+"""Turns support bundles and saved facts into the snapshots of one cluster.
+
+A "capture" is the data of one node in one bundle or file. A node may have several."""
 
 from __future__ import annotations
 

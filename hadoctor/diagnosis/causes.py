@@ -1,5 +1,8 @@
 """Arranges the findings of all nodes as root causes with their consequences.
 
+A finding `shows` the conditions of which it is a symptom, and `causes` others; see `graph.CausalRole`. A
+"comparison" is a finding of a rule that compares several nodes.
+
 Each cause names the nodes that have the defect, and the nodes that it affects."""
 
 from __future__ import annotations
@@ -249,7 +252,8 @@ class CauseTree:
             and cause.on & on
         }
         if symptom.role.shows & PEER_SYMPTOMS:
-            # A comparison must be on the paths of such a symptom, which `causes_on_paths` tests.
+            # A comparison explains trouble between nodes only if it concerns the network paths of that
+            # symptom, so it is left to `causes_on_paths`.
             local = {n: cause for n, cause in local.items() if not cause.role.compares_nodes}
         about = symptom.reported.finding.about
         several_links = sum(component.kind is ThingKind.LINK for component in about) > 1
@@ -404,8 +408,8 @@ _SEPARATING = (
 
 
 def _measured_first(ranked: Sequence[_RankedCause]) -> list[_RankedCause]:
-    """Returns the causes with each finding by exclusion moved below the measured defects that can separate
-    the same nodes."""
+    """Returns the causes with each guess moved below the measured defects that can separate the same nodes. A
+    guess is a finding with `by_exclusion`: it has not observed a cause, and only lists the possible ones."""
     ordered = list(ranked)
     for guess in (entry for entry in ranked if entry[0].reported.finding.by_exclusion):
         at = next(n for n, entry in enumerate(ordered) if entry is guess)
@@ -503,7 +507,7 @@ def _is_only_on_failing_nodes(
     symptoms. Starting their daemons would not help in that case."""
     shown = reduce(or_, (causal_role(reported).shows for reported in symptom_cause.findings))
     return (
-        # The error is only on nodes with the symptom, and at least one examined node is free of that.
+        # The error is only on nodes with the symptom, and at least one examined node lacks the symptom.
         root.on <= symptom.on < frozenset(examined)
         and root.reported.severity >= symptom.reported.severity
         and bool(root.role.certain_effects & shown)

@@ -128,7 +128,7 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
     kind = type(record)
     declared = _comparison_spec(kind)
     parent = parent.with_field(Field(topic=declared.topic))
-    # A declared field that the record does not have is computed from the whole record by its `read`, so it
+    # A declared field that the record does not have is computed from the whole record by its `convert`, so it
     # gets the record as its value.
     for name, value in {**dict.fromkeys(declared.fields, record), **record._asdict()}.items():
         field = declared.fields.get(name, Field(nature=declared.nature))
@@ -252,7 +252,7 @@ def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
     parent = SnapshotItem("", collection=CONF, topic=SymptomTopic.NETWORK | SymptomTopic.DAEMONS)
     yield parent
     for path, entry in corosync.cmap.entries.items():
-        # Items of the nature OWN are compared over time, but not between nodes.
+        # Items of the nature NODE_SPECIFIC are compared over time, but not between nodes.
         nature = (
             Nature.NODE_SPECIFIC if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
         )
@@ -683,7 +683,8 @@ class NodeComparer:
 
 
 def _is_read(difference: ItemDifference, profile: SymptomProfile, depends_on: Effect) -> bool:
-    """Returns whether the failing part reads an item that its finding does not name."""
+    """Returns whether the failing daemon or resource depends on a differing item, although the finding does
+    not name that item. `depends_on` has the kinds of changes that can cause the failure."""
     item = difference.item
     if item.collection == _PACKAGES:
         return bool(effects_of_name(item.label.rpartition(" ")[2]) & depends_on)

@@ -239,7 +239,8 @@ _SLOT_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cu
 def hover(
     open_document: OpenDocument, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
 ) -> Json | None:
-    """Returns the page of the word at an offset, and the explanations of the rules that report it."""
+    """Returns the documentation of the word at an offset, and the explanations of the rules that report
+    it."""
     parts = []
     slot = _slot_at(open_document, offset)
     if slot and slot.page:
@@ -380,6 +381,7 @@ class BackgroundChecker:
                         time.thread_time() - start,
                     )
                 if not result.done():
-                    # In this order: the editor may ask about a finding as soon as it has it.
+                    # The result is stored before it is published, as the editor may ask about a finding as
+                    # soon as it has received it.
                     result.set_result(diagnostics)
                     self._publish(open_document, diagnostics)

@@ -65,7 +65,7 @@ class Slot(NamedTuple):
     """The explanation of the word; for a value, that of its option."""
 
     def with_choices(self, choices: Iterable[Completion], page: str = "") -> Slot:
-        """Returns this slot with further completions, and with `page` if that is not empty."""
+        """Returns this slot with further completions. A non-empty `page` replaces its explanation."""
         return self._replace(choices=(*self.choices, *choices), page=page or self.page)
 
 
@@ -241,8 +241,8 @@ def agent_page(agent: Agent | None) -> str:
 
 
 def offer_actions(slot: Slot, agent: Agent | None) -> Slot:
-    """Returns the slot with the names of operations as completions. Its page is that of the agent, which
-    has the recommended times."""
+    """Returns the slot with the names of operations as completions. Its explanation is the agent's
+    documentation, which has the recommended timeouts and intervals."""
     others = (name for name in _OTHER_ACTIONS if agent and agent.advice(name))
     return slot.with_choices(completions_of((*_BASIC_ACTIONS, *others)), agent_page(agent))
 
@@ -282,7 +282,7 @@ _CRM_PLACES = {
     "port-mapping": Place.PORT_MAPPING,
     "storage-mapping": Place.STORAGE_MAPPING,
 }
-"""The options that follow a keyword."""
+"""For each keyword, the kind of Pacemaker's options that can follow it."""
 _CRM_RESOURCE_ID = r"(?m)^[ \t]*(?:primitive|group|clone|ms|master|bundle)[ \t]+([\w.-]+)"
 _CRM_NODE_NAME = r"(?m)^[ \t]*node[ \t]+(?:\S+:[ \t]+|\$id=\S+[ \t]+)?([\w.-]+)"
 

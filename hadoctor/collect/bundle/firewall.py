@@ -35,7 +35,8 @@ _MATCH_OPTIONS = (
     (r"ipv6-icmptype (\d+)", r"--icmpv6-type \1"),
     (r"limit: avg (\S+) burst \d+", r"-m limit --limit \1"),
     (r"rt type:(\d+)", r"-m rt --rt-type \1"),
-    # Any other match becomes an unknown option, which makes the rule uncertain.
+    # Any other match becomes an unknown option, so that the checks treat it as uncertain whether the rule
+    # applies to a packet.
     (r"\W*(\w*).*", r"-m \1… --…"),
 )
 """For each match as `iptables -nvL` prints it, a template for the same match in iptables-save. The first
@@ -130,8 +131,8 @@ def _convert_rule_options(row: re.Match[str]) -> Iterator[str]:
 
 # The text of `nft list ruleset` as the JSON of `nft -j`.
 #
-# nft could do that itself, but only as root and by loading a stranger's rules into the kernel.
-# Whatever is not understood here makes its rule uncertain.
+# nft could do that itself, but only as root and by loading a stranger's rules into the kernel. Whatever is
+# not understood here makes its rule uncertain: the checks then do not know whether it matches a packet.
 
 Words = deque[str]
 _WORD = re.compile(r'"[^"]*"|[{},;]|[^\s{},;"]+')

@@ -369,7 +369,7 @@ def read_supportconfig(tree: Tree) -> CollectedNode:
 
 FILE_PATTERNS = (*SOS_FILES, *CLUSTER_REPORT_FILES, *SUPPORTCONFIG_FILES)
 LOG_PATTERNS = (*SOS_LOGS, *CLUSTER_REPORT_LOGS, *SUPPORTCONFIG_LOGS)
-"""Patterns for the ends of the paths that are needed."""
+"""Patterns for the ends of the paths of the files and logs that are read from a bundle."""
 NODES_MAX = 128
 SAME_STATE_SECONDS = 900
 """Seconds within which two bundles are taken to show the same state."""

@@ -177,8 +177,8 @@ def _read_content(entry: ArchiveEntry) -> bytes | None:
 
 
 def _max_link_growth(files: dict[str, File]) -> int:
-    """Returns the most bytes that links can add, as each link may become a copy of a file with its target's
-    name."""
+    """Returns an upper bound for the bytes that following all links can add. Each link counts as a copy of
+    the largest file that has the same base name as its target."""
     sizes: Counter[str] = Counter()
     links = []
     for path, file in files.items():

@@ -1,4 +1,5 @@
-"""Answers queries from a bundle's recorded output, where handing over one recording is not enough.
+"""Answers the queries of probes for which a bundle has no ready-made output, by deriving the answer from the
+outputs that it has.
 
 Examples are the route to one peer, the properties of some units, and the list of processes, which
 a live node gets from the kernel.

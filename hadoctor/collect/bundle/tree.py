@@ -131,7 +131,7 @@ class CollectedNode(NamedTuple):
 
     @property
     def logs(self) -> dict[str, str]:
-        """Returns the text of each log, by the origin that findings name for it."""
+        """Returns the text of each log, by the name under which findings cite that log."""
         texts = {
             "journalctl": self.journal,
             f"/{PACEMAKER_LOG}": self.files.text(PACEMAKER_LOG),
@@ -250,7 +250,8 @@ def condense_log(content: Iterable[bytes]) -> bytes:
 
 
 def logged_events(node: CollectedNode) -> list[log_events.Event]:
-    """Returns the known events in all logs of a node."""
+    """Returns the known events in all logs of a node. `clues("node")` gives the search texts of the messages
+    that the diagnosis of a node uses."""
     return [
         event
         for origin, text in node.logs.items()
@@ -263,8 +264,10 @@ def logged_events(node: CollectedNode) -> list[log_events.Event]:
 def cluster_records(
     node: CollectedNode, log: str, log_clues: Mapping[str, int]
 ) -> Iterator[Record]:
-    """Yields the records of a log that contain a clue, without the lines of unrelated programs, which are
-    not read on a live node either."""
+    """Yields the lines of a log that contain a search text, without the lines of unrelated programs, which
+    are not read on a live node either.
+
+    `log_clues` maps each search text ("clue") to the number of lines before a match that are yielded too."""
     all_records = read_text_log(log, log_clues, node.collected_at, node.zone)
     return (
         record for record in all_records if not record.shared or _CLUSTER_LINE.match(record.line)

@@ -66,7 +66,8 @@ def with_alteration_finding(
     harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.breaks(kind)]
     if not harmful and not characters:
         return subject._replace(allows=allow_no_edit)
-    # `allows` is set if edits are restricted, as in a script. The fix would replace the whole file.
+    # The automatic fix replaces the whole file, so it is not offered if edits are restricted (`allows` is
+    # set), as they are in a script.
     if _NEEDS_MANUAL_FIX.intersection(harmful) or subject.allows is not None:
         fix = guided("use the original file, or restore its plain text")
     elif advice := _manual_fix_advice(file, restored, harmful, characters):
@@ -150,7 +151,7 @@ def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
 def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes, str]:
     """Returns the text with ASCII characters in its syntax, and the names of the look-alikes replaced.
 
-    The text is unchanged if the real program accepts them."""
+    The text is unchanged if the real program accepts it with the look-alikes."""
     text, replacer = data.decode("latin-1"), LookAlikeReplacer()
     if kind == CONF:
         return replacer.corosync(text).encode("latin-1"), replacer.cause

@@ -22,7 +22,7 @@ from typing import IO, Any, NamedTuple, cast
 MIB = 1024 * 1024
 CHUNK = 256 * 1024
 XZ_MEMORY = 160 * MIB
-"""`xz -9` needs 65 MiB; a header can ask for gigabytes."""
+"""The memory limit for decompressing xz. `xz -9` needs 65 MiB, but a crafted header can ask for gigabytes."""
 DECOMPRESSORS: dict[bytes, Callable[[], Any]] = {
     # Adding 16 makes zlib expect the header of gzip.
     rb"\x1f\x8b\x08": lambda: zlib.decompressobj(zlib.MAX_WBITS | 16),
@@ -126,17 +126,17 @@ class ArchiveEntry(NamedTuple):
     """A file, folder or link in an archive."""
 
     name: str
-    """Relative, without `.` and `..`."""
+    """The relative path of the entry, without `.` and `..`."""
     kind: str
     """file, folder, link or hard link."""
     size: int
     content: Iterator[bytes]
-    """Valid until the next entry is taken."""
+    """The data in chunks. It can only be read until the next entry is taken from the archive."""
     target: str = ""
     """The target of a link. It is not validated: never pass it to the file system."""
     mode: int = 0
     owner: str = ""
-    """Empty if mode and owner were not recorded."""
+    """The name or the number of the user who owns it; empty if mode and owner were not recorded."""
     group: str = ""
     """The name or the number of the group that owns it."""
     modified: float = 0.0

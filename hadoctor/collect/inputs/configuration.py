@@ -30,7 +30,8 @@ _BREAK_A_SCRIPT = {
     *(Alteration.UTF16, Alteration.UTF32, Alteration.CR, Alteration.SEPARATORS),
     *(Alteration.NUMBERS, Alteration.VISIBLE_ENDS),
 }
-"""The alterations with which no script runs. Others, such as colour codes, may be text that it prints."""
+"""The kinds of damage from copying that keep any script from running. Other kinds, such as colour codes, may
+be text that the script prints."""
 
 
 def read_configuration(
@@ -56,7 +57,8 @@ def read_configuration(
 
 
 def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
-    """Reads a configuration from a pasted text. The values that were blanked in it are unknown."""
+    """Reads a configuration from a pasted text. Values that its author has blanked out, as in `10.0.x.x` or
+    `***`, are treated as unknown."""
     subject = read_configuration(
         source.name, Recognised(kind, "", source.data, source.data), targets, None
     )
@@ -77,7 +79,8 @@ def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
 
 
 def may_be_blanked(data: bytes) -> bool:
-    """Returns whether a text may have blanked values. This quick test saves a full search of others."""
+    """Returns whether a text may have blanked values. This quick test spares most texts the full search for
+    them."""
     signs: tuple[bytes, ...] = (
         b"***",
         b"xxx",
@@ -115,8 +118,8 @@ def _read_restored(
         return subject
     template = subject.facts.get(Template)
     if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
-        # Tags may look like alterations, and placeholders are the first thing to fix. So the finding about
-        # the alteration is left out.
+        # The tags of a template language may look like alterations, and placeholders are the first thing to
+        # fix. So the finding about the alteration is left out.
         return subject
     subject = altered.with_alteration_finding(subject, file, recognised.alterations, characters)
     known = subject.facts.get(PacemakerFile)
@@ -155,8 +158,8 @@ def _read_with_parts(
     if isinstance(first, Input):
         return first
     template = first.facts.get(Template)
-    # A template without readings could not be filled in. If the file has nothing else, the reason becomes
-    # the error of the whole input.
+    # A reading is the template filled in with sample values; without any, it could not be filled in. If the
+    # file has nothing else, the reason becomes the error of the whole input.
     answer = (
         isinstance(template, Template) and not template.readings and template.placeholder_finding
     )
@@ -165,13 +168,15 @@ def _read_with_parts(
     members = [first, *(other for other in others if isinstance(other, Subject))]
     fixes = (finding.fix for part in parts for finding in part.shell_syntax_findings if finding.fix)
     if repairs := {edit for fix in fixes for edit in fix.edits}:
-        # Until the script is repaired, its words may not be where a shell sees them.
+        # A shell may split a damaged script into other words than hadoctor does, so only the edits that
+        # repair the damage are allowed.
         members = [member._replace(allows=repairs.__contains__) for member in members]
     return members[0]._replace(parts=tuple(members[1:]))
 
 
 def _read_embedded(part: EmbeddedPart, targets: Targets, beside: str | None) -> Subject | Input:
-    """Reads one configuration in a file, and adds the remarks and the filter from the text around it."""
+    """Reads one configuration in a file, and adds what the text around it provides: the `hadoctor:` comments
+    ("remarks"), and the function that says which findings are valid there."""
     subject = _read_part(part.source, part.kind, targets, None if part.example else beside)
     if isinstance(subject, Input):
         return subject

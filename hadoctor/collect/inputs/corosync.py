@@ -30,8 +30,8 @@ MISSING_FILES = {
 }
 """The reason to give when there is no such file next to a configuration."""
 _AGAINST_PCS_DEFAULTS = ("COR024", "NET008", "TOT015")
-"""The rules that advise against the defaults of pcs: no node names (pcs 0.9), names as addresses, one link.
-They are not reported for a file that pcs writes."""
+"""The rules that object to what pcs does by default: nodes without names (pcs 0.9), host names as addresses,
+and a single link. They are not reported for a file that pcs writes."""
 
 
 def subject(source: Source, target: Target, beside: str | None = None) -> Subject:

@@ -201,9 +201,9 @@ def _read_selected(
 ) -> Iterator[Subject | Input]:
     """Yields the configurations in `files`, and adds the skipped files to `unread`.
 
-    The files that always count come first. The kinds in `COUNTED_IF_ALONE` count only if there is no such
-    file (see `folders.py`). Probable copies and test data are read last, and only if nothing else was
-    found."""
+    A file "counts" if its findings affect the exit code. The files that always count come first. The kinds in
+    `COUNTED_IF_ALONE` count only if there is no such file (see `folders.py`). Probable copies and test data
+    are read last, and only if nothing else was found."""
     heuristics = FolderHeuristics(root)
 
     def read_chosen(chosen: ChosenFile) -> Iterator[Subject | Input]:
@@ -224,11 +224,11 @@ def _read_selected(
 
     named = {os.path.realpath(path) for path in search.named_paths if os.path.isfile(path)}
     optional, unlikely = [], {}
-    # Both flags are statements about the whole folder. A pre-commit hook passes only some of its files, so
-    # they are false there.
+    # The next two flags are statements about the whole folder. A pre-commit hook passes only some of its
+    # files, so they are false there.
     nothing_read = not search.hook
-    # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files count by themselves
-    # only if that release would not have read any file here.
+    # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files affect the exit code
+    # without `--count` only if that release would not have read any file here.
     has_no_file_of_release_0_1 = not search.hook
     for file in files:
         chosen = classify_file(file) if isinstance(file, str) else file
@@ -311,7 +311,8 @@ def _mark_alternative(subject: Subject | Input, chosen: ChosenFile) -> Subject |
 def _mark_uncounted_parts(
     subject: Subject | Input, chosen: ChosenFile, search: SearchOptions
 ) -> Iterable[Subject | Input]:
-    """Marks or drops the parts that do not count in a file that always counts."""
+    """Handles a file that always counts, but also has embedded configurations in other notations, such as pcs
+    commands in a crm script. These are marked as not counting, or dropped if such files are not read."""
     if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted_kinds:
         return [subject]
     marked = [mark_uncounted(subject, folders.uncounted_notations(subject, chosen.notation))]

@@ -30,7 +30,7 @@ COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
 failed on such a folder, so no passing pipeline can break."""
 
 ALWAYS_COUNTED = (CONF, CRM, CIB, FACTS)
-"""The notations of release 0.1."""
+"""The notations that release 0.1 read, whose findings therefore affect the exit code without `--count`."""
 
 _SKIPPED_BY_0_1 = (
     rb"(?m)^[ \t]*(?:(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
@@ -61,7 +61,7 @@ class SearchOptions(NamedTuple):
     reads_uncounted_files: bool = False
     """Also read the files that do not count, instead of only listing them."""
     named_paths: Collection[str] = ()
-    """The paths of the whole run. A file among them counts, even if a folder has it too."""
+    """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
 
 
 def notations(subject: Subject) -> frozenset[str]:
@@ -69,8 +69,8 @@ def notations(subject: Subject) -> frozenset[str]:
 
 
 def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
-    """Returns the notations that do not count in a file that always counts because of the notation `known`.
-    Only a file with embedded configurations has any."""
+    """Returns the notations in a file whose findings do not affect the exit code: all but `known`, the one in
+    which release 0.1 read the file. Only a file with embedded configurations has any."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
     return notations(subject) - {known}
@@ -158,7 +158,8 @@ class ChosenFile(NamedTuple):
 
     path: str
     optional_kind: str = ""
-    """One of `KINDS`; empty if it always counts."""
+    """One of `KINDS` if its findings normally affect the exit code only with `--count`; empty if they always
+    do."""
     notation: str = ""
     """The notation in which release 0.1 read it, if it did."""
     is_certainly_configuration: bool = True

@@ -82,7 +82,8 @@ _WEAK_SIGNS = (
         "a corosync.conf that has lost its line ends; copy it again",
     ),
 )
-"""Weaker signs, for texts that are known not to be a configuration."""
+"""Pairs of a pattern and the message for the user. These patterns are less reliable than those of `_OUTPUTS`,
+so they are only tried on texts that are known not to be a configuration."""
 
 
 def is_packed(data: bytes) -> bool:

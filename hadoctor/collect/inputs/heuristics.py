@@ -1,8 +1,9 @@
 """What a folder search has to assume about the files that it finds, and which findings depend on each
 assumption.
 
-Nothing is assumed about a file that the user names. `engine/run.py` applies the assumptions to the
-findings."""
+An `Assumption` has a text for the user, and a test for the findings that depend on it. If it is `refuted`,
+these findings are listed as not checked. Nothing is assumed about a file that the user names. `engine/run.py`
+applies the assumptions to the findings."""
 
 from __future__ import annotations
 
@@ -141,8 +142,8 @@ def _assumptions_by_kind(
     printed = subject.input.kind in (CIB, PCS_CONFIG)
     is_document = chosen.optional_kind == folders.DOCUMENTS
     is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
-    # Nothing is assumed about a file that always counts, or about what a program has printed, unless it is
-    # a template. Printed text in a document may have been edited.
+    # Nothing is assumed about a plain configuration, which has no `optional_kind`, or about what a program
+    # has printed, unless it is a template. Printed text in a document may have been edited.
     if not is_template and (not chosen.optional_kind or (printed and not is_document)):
         return
     # If PCM271 finds the syntax of pcs 0.9, the other findings that only say that the text is for Pacemaker
@@ -192,6 +193,8 @@ def _is_wrong_in_any_guide(code: str, finding: Finding) -> bool:
 
     Two kinds of findings cannot be explained by those: a wrong word for which there is a fix, and
     statements within one command or block that contradict each other."""
+    # `reach` says how much of the text a finding depends on: WORD is a single word, and PLACES is only the
+    # places that the finding names.
     if finding.reach is Reach.WORD:
         return finding.fix is not None and code not in (*SYNTAX_RULES, _INLINE_COMMENT_RULE)
     return finding.reach is Reach.PLACES and bool(finding.notes) and not _spans_commands(finding)

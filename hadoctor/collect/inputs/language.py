@@ -88,13 +88,13 @@ class Notation(NamedTuple):
     programs: tuple[str, ...]
     """The programs whose releases decide what the text means."""
     rejects: str
-    """How a report begins for a file with a blocking finding."""
+    """The words with which a report says that the file cannot be loaded, such as `pcs rejects`."""
     names: tuple[str, ...] = ()
     """The endings of file names that only this notation has."""
     commands: bool = False
     """Whether it is also read from scripts and documents."""
     output: bool = False
-    """Whether a program prints it. To change such a text would change nothing."""
+    """Whether it is the output of a program. Editing such a text would have no effect on the cluster."""
 
 
 class Recognised(NamedTuple):
@@ -144,8 +144,9 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
             )
     if not kind:
         kind, why, *_ = _identify(name, _decode(recognised.restored))
-    # The readers of the other notations report the mark, as the real programs reject it. So does the shell
-    # in a script, which is therefore left as it is.
+    # A byte order mark is removed only from pcs commands and the output of pcs. The readers of the other
+    # notations report it, as the real programs reject it. It also stays before the `#!` of a script, which it
+    # breaks.
     if kind in (PCS, PCS_CONFIG) and re.match(rb"\xef\xbb\xbf(?!#!)", recognised.restored):
         recognised = recognised._replace(
             restored=recognised.restored[3:], alterations=(Alteration.BOM, *recognised.alterations)

@@ -319,8 +319,9 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
 def _adds_to_cluster(path: str, *, set_up: bool) -> bool:
     """Returns whether a script defines something, but is not the configuration of another cluster.
 
-    It is for another cluster if it sets one up. If the script being checked has no setup (`set_up` is
-    false), having its own properties and resources is enough."""
+    It is for another cluster if it sets one up. If the script being checked has no `cluster setup` (`set_up`
+    is false), the script at `path` also counts as another cluster's if it has both properties and
+    resources."""
     try:
         code = without_comments(head_of(path, 65536).decode("latin-1"))
     except OSError:
@@ -345,8 +346,8 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
     loaded = load_pcs_output(source, targets)
     targets = targets_for_cib(None, loaded.configuration, targets)
     # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names exists,
-    # even if the text does not show it. The validation only finds those names, which prove that the output
-    # is partial.
+    # even if the text does not show it. The validation only serves to find such undefined names, which prove
+    # that the output is partial.
     refusals = validate(loaded.configuration, schema_version_text(newest_schema(targets.pacemaker)))
     elsewhere = tuple(
         refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.is_undefined_name

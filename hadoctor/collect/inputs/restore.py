@@ -553,7 +553,8 @@ def _is_entry(line: str) -> bool:
 def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
     """Joins the lines that were wrapped at one width. `widths` are their lengths with all prefixes.
 
-    Blank lines replace the joined ones, before the next log line or blank line."""
+    To keep the line numbers, a blank line is inserted for each joined one, before the next log line or blank
+    line."""
     entries = [at for at, line in enumerate(lines) if _is_entry(line)]
     width = max((widths[at] for at in entries), default=0)
     if width not in _WIDTHS:

@@ -87,7 +87,8 @@ def mask_messages(node: NodeSnapshot) -> NodeSnapshot:
         if isinstance(value, str) and field == "reason":
             return shown(mask_secrets(masks.passwords(value).encode("utf-8", "replace")))
         if type(value) is str:
-            # A single word is a name or a path, in which a simple password would mean something else.
+            # A single word is a name or a path. It is not masked, as it could match a simple password by
+            # coincidence.
             return masks.passwords(value) if masks.in_messages and " " in value else value
         if isinstance(value, Unknown):
             return value
@@ -101,7 +102,8 @@ def mask_messages(node: NodeSnapshot) -> NodeSnapshot:
 
 
 def configuration_masks(configurations: Iterable[bytes]) -> Masks:
-    """Returns the masks for the passwords in CIBs, or in crm or pcs texts."""
+    """Returns a `Masks` that hides, in any other text, the passwords found in these CIBs, or crm or pcs
+    texts."""
     with_secrets = [text for text in configurations if b"://" in text or mentions_secret(text)]
     if not with_secrets:
         return Masks(())
@@ -286,7 +288,8 @@ def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
-    # `Masks.messages` also hides simple passwords, which in a name or a path would mean something else.
+    # `Masks.messages` also hides simple passwords, so it is not used for names and paths, which could match
+    # one by coincidence.
     message = " " in fact or field in ("line", "text", "cause")
     masked = masks.messages(data) if message else masks.text(data)
     return fact if masked == data else shown(masked)

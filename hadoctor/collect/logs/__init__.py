@@ -90,7 +90,7 @@ _MAX_METADATA_SIZE = 8 * MIB
 _MAX_GAPS = 10
 _MAX_EXCERPTS, _EXCERPT_BYTES = 4, 64 * 1024
 _MAX_RESULTS = 200
-"""How many results at the end of a chunk are searched for a failed one."""
+"""How many of Pacemaker's `Result of …` lines at the end of a chunk are searched for a failed action."""
 
 
 def read_log_files(
@@ -160,7 +160,7 @@ class _LogReader:
         self.damage: list[tuple[str, str]] = []
         """For each log that has lost text or times: the input that contains it, and a message."""
         self.files: list[str] = []
-        """The value for `Logs.files`."""
+        """The possible paths of the logs that were read, so that `--output` does not overwrite one."""
         self.done: set[str] = set()
         """The inputs that already have a message in `gaps`."""
         self._excerpts: dict[str, deque[bytes]] = {}
@@ -273,6 +273,7 @@ class _LogReader:
             self.places.append(
                 (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
             )
+            # The name is either a path itself, or relative to the input folder, so both are recorded.
             self.files += [name, os.path.join(self._input, name)]
             kept = self._excerpts[name] = deque(maxlen=_MAX_EXCERPTS)
             self.scanner.add(name, _keeping_failures(content, kept), written)
@@ -282,6 +283,7 @@ class _LogReader:
         for name, excerpts in self._excerpts.items():
             for excerpt in excerpts:
                 text = excerpt.decode("utf-8", "replace")
+                # The empty search text selects every line.
                 records = list(read_text_log(text, {"": 0}, now, 0))
                 for run in failed_executions(records)[-_MAX_EXCERPTS:]:
                     host = records[run.position].host

@@ -276,7 +276,9 @@ class ScannedLine(NamedTuple):
     """A line that the scanner has kept."""
 
     kind: str
-    """The kind of line: `CLUE_MARK`, `STRETCH_START`, `STRETCH_END` or `SKIPPED` of `facts.logs.scan`."""
+    """Why the line was kept: `CLUE_MARK` for a message that was searched for, `STRETCH_START` and
+    `STRETCH_END` for the ends of a period without a long silence, and `SKIPPED` for the ends of a part that
+    was left out."""
     stamp: Stamp
     record: Record
     """The parsed line. Its time is the local time, read as if it were UTC."""
@@ -443,8 +445,8 @@ def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]
 def _message_key(line: ScannedLine) -> tuple[int, str]:
     """Returns a key that is equal for the same message in all logs, whatever their time zones."""
     # Time zones differ by whole quarter hours, so the remainder is the same in all of them. Only the end of
-    # the message is compared, as each log has its own prefix, and pacemaker.log appends details after ` |
-    # `.
+    # the message is compared, as each log has its own prefix. The details that pacemaker.log appends after a
+    # `|` are left out.
     return int(line.record.time) % QUARTER_HOUR, line.record.line.partition(" | ")[0].rstrip()[-24:]
 
 

@@ -78,6 +78,7 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             unparsed.append(text)
     lacks_device = re.search(f"{NO_FENCING}|since no STONITH resources", status_text)
     dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
+    # A paste may lack any of these sections. The empty ones are listed in `unshown`, as they are unknown.
     shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}
     state = ClusterState(
         dc[1] if dc and dc[1] != "NONE" else "",
@@ -322,7 +323,7 @@ class ResourceListParser:
 
     def __init__(self) -> None:
         self.failed_probes: list[Failure] = []
-        """The failed probes, for `ClusterState.unfit`."""
+        """The probes that have failed in a way that keeps a resource off a node, such as "not installed"."""
         self._found: list[ResourceState] = []
         self._open: list[_Container] = []
         """The containers that the next resource may belong to, the outermost first."""

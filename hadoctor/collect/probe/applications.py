@@ -176,7 +176,7 @@ def _read_drbd_resource(resource: dict[str, Any]) -> DrbdResource:
 
 
 def _disk_state(device: dict[str, Any]) -> str:
-    """Returns the state of a device's disk, or CLIENT if the node intentionally has no disk."""
+    """Returns the state of a device's disk, or `DRBD_CLIENT` if the node intentionally has no disk."""
     return DRBD_CLIENT if device.get("client") is True else _json_string(device.get("disk-state"))
 
 
@@ -394,7 +394,7 @@ def host_names_and_addresses(world: World) -> Iterator[bytes]:
     yield from sorted(filter(None, words), key=lambda word: (-len(word), word))
 
 
-# Finds out what the CIB does not show about the instances of a promotable clone.
+# Asks the instances of a promotable clone (Redis, MySQL) whether they replicate, which the CIB does not show.
 
 PRIMARY_SILENCE_MAX = 12
 """Seconds without a message from a Redis primary after which its replica is unfit. An idle primary pings
@@ -423,7 +423,7 @@ REPLICATION_ERRORS = (
 """Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
 RECENT_ERROR_SECONDS = 120
 _Verdict = tuple[CopyState, str]
-"""The state of a replica, with a clause about it."""
+"""The state of a replica, with the reason as a clause for a message, such as "it follows no primary"."""
 _FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
 _MYSQL_CLIENTS = ("mariadb", "mysql")
 _MYSQL_OPTIONS = "--no-defaults --protocol=socket --connect-timeout=2 --vertical"
@@ -465,7 +465,8 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
     local = local_cluster(world, rb'"promotable"|<master ')
     if not isinstance(local, LocalCluster):
         return local or ReplicaReports()
-    # A service that does not answer is recorded in its report, and a log only adds details.
+    # No failed query may make the whole fact unknown: a service that does not answer is recorded in its
+    # report, and a log only adds details.
     for kind in Missing:
         world = expecting(world, kind)
     pacemaker, cluster, node = local

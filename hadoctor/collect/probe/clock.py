@@ -122,7 +122,7 @@ def _is_active(properties: dict[str, dict[str, str]], unit: str) -> bool:
 
 
 def _best_state(world: World, kinds: list[str]) -> Synchronization | Unknown:
-    """Returns the status of the running time daemon; if several run, the best status."""
+    """Returns the status of the running time daemon. If several run, a synchronised one is preferred."""
     readers = {"chrony": chrony_state, "ntp": ntp_state, "timesyncd": timesyncd_state}
     best: Synchronization | Unknown = Unknown("no time service is running", Missing.NOT_RUNNING)
     for kind in kinds:

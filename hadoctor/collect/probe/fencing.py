@@ -43,8 +43,8 @@ from hadoctor.syntax.element import Element
 XML_OPTION = "--output-as=xml"
 TARGETS_MAX = 16
 COVERAGE_TIMEOUT = 8.0
-"""Limits on the nodes and the seconds for asking which devices can fence each node, as the fencer may query
-the devices for that."""
+"""The fencer is asked which devices can fence a node for at most TARGETS_MAX nodes and COVERAGE_TIMEOUT
+seconds, as it may have to query the devices for each answer."""
 SUCCESS_CODES = ("0", "105")
 """The status codes of stonith_admin that come with an answer. 105 is "no such object", which means an empty
 list."""

@@ -214,7 +214,7 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     The installed program identifies such a host, because /etc/pve is empty while pmxcfs is down."""
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return None
-    # LOCAL is /etc/corosync/corosync.conf, which pmxcfs copies from PROXMOX_CONF in /etc/pve.
+    # LOCAL_CONF is /etc/corosync/corosync.conf, which pmxcfs copies from PROXMOX_CONF in /etc/pve.
     shared, local = world.read(PROXMOX_CONF), world.read(LOCAL_CONF)
     if isinstance(shared, Unknown):
         # /proc may hide the process from users other than root. For them, pmxcfs only counts as down if

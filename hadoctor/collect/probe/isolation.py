@@ -1,8 +1,8 @@
 """Tasks that find out whether a service could start on a node, without starting it. They run on the node
 itself, like those in `tasks`, and so also under Python 3.6.
 
-Each takes `hidden`: the folders that must not be touched. The cluster mounts them on one node only, or they
-are on a network file system, where any access can hang."""
+The argument `hidden` lists the folders that must not be touched. The cluster mounts them on one node only, or
+they are on a network file system, where any access can hang."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class PathState(NamedTuple):
     """The owner and mode of the file, or of the folder that keeps the user out."""
     is_empty: bool = False
     is_trusted: bool = False
-    """Whether only root can change it, or any folder that leads to it."""
+    """Whether nobody but root can change it and the folders that lead to it."""
     real: str = ""
 
 
@@ -137,7 +137,8 @@ def account_ids(world: World, users: list[str], groups: list[str]) -> tuple[dict
     return ids
 
 
-# What a configuration names. The services have different formats, but all begin a line with a keyword.
+# Finds the paths, accounts, addresses and ports that the configuration of a service names. The services have
+# different formats, but all begin a line with a keyword.
 
 CONFIG_BYTES, CONFIG_FILES_MAX, SETTINGS_MAX = 1024 * 1024, 200, 400
 _INCLUDE = re.compile(r"!?include(?:optional|_?dir|_if_exists)?")
@@ -235,7 +236,8 @@ def _included(pattern: str, hidden: Sequence[str]) -> list[str]:
     return sorted(glob.glob(f"{glob.escape(pattern)}/*.c*nf"))
 
 
-# What a unit names. Its command lines can have secrets, so only the paths leave the node.
+# Finds the paths and accounts that a systemd unit names. Its command lines can have secrets, so only the
+# paths leave the node.
 
 UNIT_PROPERTIES = (
     "LoadState,MainPID,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"

@@ -51,7 +51,8 @@ HOUR = 3600.0
 LOG_LINES, EARLIER_LINES = 5000, 500
 """Maximum numbers of lines to read from the journal: of the current period, and before it."""
 EVENTS_PER_KIND_MAX = 100
-"""Maximum number of events of one kind to keep from one log. Symptoms count all of them."""
+"""Maximum number of events of one kind to keep from one log. The counts in `Log.symptoms` still include the
+dropped ones."""
 DAEMONS = ("corosync", "pacemaker", "sbd")
 _DAEMON_MATCHES = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
 # What systemd logs about the daemons. Any user can log with UNIT=, but not with _PID=1.
@@ -235,7 +236,7 @@ def _with_errors_so_far(
 
 
 def present_stamp(world: World) -> str:
-    """Returns the end of the node's present second, for `read_actions`."""
+    """Returns the node's current time, rounded up to the next second, as a timestamp for `read_actions`."""
     return time.strftime("%Y-%m-%dT%H:%M:%SZ ", time.gmtime(world.now() + 1))
 
 
@@ -246,7 +247,8 @@ def own_name(world: World, state: ClusterState) -> str:
 
 
 def _without_gaps(world: World) -> World:
-    """Returns a world for details: with every kind of failure expected, none is recorded as a gap."""
+    """Returns a world for queries that only add details. If one of them fails, the fact is neither unknown
+    nor recorded as incomplete."""
     for kind in Missing:
         world = expecting(world, kind)
     return world
@@ -276,8 +278,9 @@ def _local_stamp(when: str) -> str:
 def read_actions(
     world: World, actions: Sequence[tuple[FailedAction, str]]
 ) -> tuple[ActionLog, ...]:
-    """Returns what a running node has logged about the first of these actions. Each comes with a text that
-    begins with its time, as a log line does. A log that cannot be read leaves no gap."""
+    """Returns what a running node has logged about the first ACTIONS_MAX of these actions. Each action is
+    paired with a text that begins with its time, as a log line does. A log that cannot be read is skipped
+    silently."""
     from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
     from hadoctor.model.pacemaker.services import ServiceEntry, service_of
 

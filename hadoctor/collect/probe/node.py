@@ -33,7 +33,8 @@ from hadoctor.facts.node.running import QuorumState, RunningMap, parse_unsigned
 from hadoctor.facts.node.services import Services, Stack
 
 HEAD_START = 0.2
-"""The longest time, in seconds, for which the probes that wait may run before the others start."""
+"""The probes that pause between two readings start first. The others are held back for at most this many
+seconds."""
 CHANGES_TIMEOUT = 10.0
 """Seconds for finding the changes."""
 
@@ -90,7 +91,8 @@ def ask(
 
 
 def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
-    """Returns the services with the reasons why daemons are not up; without them if that takes too long."""
+    """Returns the fact `Services`, with the reasons why daemons are not up. If finding the reasons takes too
+    long, the fact is returned unchanged."""
     from hadoctor.collect.probe.systemd import explain_services
 
     probe = Probe(

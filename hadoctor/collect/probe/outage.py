@@ -130,8 +130,8 @@ def _inspect(
 
 
 def _has_usual_program(entry: ServiceEntry) -> bool:
-    """Returns whether the catalogue knows the names of a service's processes. The CIB can name another
-    program, such as valkey-server for Redis."""
+    """Returns whether a service runs under the process names that hadoctor's catalogue of services lists for
+    it. The CIB can name another program, such as valkey-server for Redis."""
     chosen = (posixpath.basename(path) for path in entry.binary if path in entry.from_cib)
     return all(name in (*entry.processes, *_STARTERS) for name in chosen)
 

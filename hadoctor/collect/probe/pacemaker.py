@@ -293,7 +293,7 @@ def _read_failure(element: Element) -> Failure:
         element.get("node") or "",
         parse_unsigned(element.get("exitcode")),
         element.get("exitstatus") or "",
-        # Pacemaker 2.1 escapes it twice.
+        # Pacemaker 2.1 escapes the reason twice.
         unescape(element.get("exitreason") or ""),
         element.get("status") or "complete",
         parse_unsigned(interval),
@@ -315,7 +315,7 @@ def _fail_counts(history: Element | None, now: str | None) -> Iterator[FailCount
                 )
 
 
-# Whether the cluster is idle. Drills and repairs change only one that is.
+# Whether the cluster is idle. Drills and repairs only change an idle cluster.
 
 IDLE = "S_IDLE"
 

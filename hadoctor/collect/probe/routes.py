@@ -57,7 +57,7 @@ class RouteTableEntry(NamedTuple):
 
     line: str
     rejecting_type: str
-    """A key of REJECTING_TYPES."""
+    """A key of REJECTING_TYPES if the route rejects packets."""
     destination: str
     """`default`, a network with its prefix length, or the address of a host."""
     interface: str

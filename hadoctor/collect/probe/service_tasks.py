@@ -42,9 +42,9 @@ class ServiceLogs(NamedTuple):
     """Where a service logs. Paths can have a `*` in their last part."""
 
     known: tuple[str, ...] = ()
-    """The paths from the catalogue."""
+    """The usual paths, from hadoctor's catalogue of services."""
     named: tuple[str, ...] = ()
-    """The paths that the CIB has chosen."""
+    """The paths that come from the resource's parameters in the CIB."""
     configs: tuple[str, ...] = ()
     setting: str = ""
     """The setting in `configs` that names a log."""
@@ -57,6 +57,7 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
     """Returns what the logs say about each action. A request has the fields of a `FailedAction`, its time as
     a log would print it, and the fields of `ServiceLogs`."""
     now, has_journal = world.now(), not isinstance(world.stat("/run/systemd/system"), Unknown)
+    # These texts select the log lines to read. The 0 asks for no lines of context before a match.
     clues = dict.fromkeys(["fence_", *(fields["resource"].lower() for fields, _, _ in requests)], 0)
     file = _records(PACEMAKER_LOG, read_log_file(world, PACEMAKER_LOG, 0, clues))
     logs = []

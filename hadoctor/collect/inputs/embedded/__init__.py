@@ -47,7 +47,8 @@ class EmbeddedPart(NamedTuple):
     example: str = ""
     """Identifies the example in a document that this part belongs to. See `Subject.example`."""
     shell_syntax_findings: tuple[Finding, ...] = ()
-    """Why a shell does not run its commands as they were read. See `PacemakerFile.shell_syntax_findings`."""
+    """Findings about damage, such as CRLF, with which a shell reads the commands differently from hadoctor.
+    See `PacemakerFile.shell_syntax_findings`."""
 
 
 class Container(NamedTuple):

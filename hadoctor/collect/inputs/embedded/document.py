@@ -136,7 +136,8 @@ def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPa
                 example=f"{source.name} {number}",
             )
         )
-    # The remarks are for the whole file, so only the first part carries them.
+    # The `hadoctor:` comments (remarks) are collected for the whole file, so only the first part carries
+    # them.
     remarks = tuple(_remarks(source, places))
     return [part._replace(remarks=remarks) for part in extracted[:1]] + extracted[1:]
 

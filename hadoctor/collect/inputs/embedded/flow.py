@@ -82,7 +82,8 @@ class ShellFlow:
         self.source, self.verbatim = source, verbatim
         self.recorded: list[Call | OtherLine] = []
         self.tolerated_errors: list[ToleratedError] = []
-        """The places in `source` that a shell would read in another way."""
+        """The mistakes in `source` that the parser has read as they were meant, but a real shell would
+        not."""
         self.variables: dict[str, VariableValue | None] = {}
         """The current value of each variable; None if it is unknown."""
         self.scope = ShellScope(ShellText(source), self.variables)
@@ -261,7 +262,8 @@ class ShellFlow:
         elif callee.name in _ASSIGNING_BUILTINS:
             self._forget([argument.text.partition("=")[0] for argument in callee.arguments])
         elif callee.name == "shift":
-            # Only a certain `shift` by one is followed. After any other, the parameters are unknown.
+            # Only a `shift` without arguments that is sure to run is followed. After any other, the
+            # parameters are unknown.
             parameters = None if callee.arguments or self.uncertainty else self.scope.parameters
             self.scope = self.scope._replace(parameters=parameters and parameters[1:])
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
@@ -354,7 +356,8 @@ _BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
 
 
 class VariableValue(NamedTuple):
-    """The value of a variable. Unless it is `is_fully_expanded`, the text has unexpanded parts."""
+    """The value of a variable. If `is_fully_expanded` is false, the text still has parts whose value is
+    unknown, such as `$OTHER`."""
 
     text: str
     is_fully_expanded: bool = True

@@ -1,9 +1,8 @@
 """The configurations in a shell script or a pasted session: its crm commands, its pcs commands, and
 each corosync.conf that it writes.
 
-Branches that exclude each other cannot be one configuration. The first that changes something belongs
-to the main part, and each other one is a part of its own.
-"""
+The branches of an `if` or `case` exclude each other, so they cannot form one configuration. The first branch
+that changes the configuration belongs to the main part, and each other one is a part of its own."""
 
 from __future__ import annotations
 
@@ -59,8 +58,8 @@ _MEANT_AS_TYPED = (
     r"(?:(?!\1)(?:\\[\s\S]|[^\\])){0,2000}\1(?![^\s;&|)\"'])"
     r"|(?i:description|comment|pass|secret|key)\w{0,20}=(?!\xe2\x80[\x98-\x9e]|\xc2\xab)[^ \t\n\"'\xc2]+"
 )
-"""The parts of a line of a script in which any character may be meant: a comment, a quoted text that is not
-a command for another shell, and free text or a secret without quotes."""
+"""The parts of a line of a script in which typographic characters may be intended, and so are not replaced: a
+comment, a quoted text that is not a command for another shell, and free text or a secret without quotes."""
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
@@ -455,15 +454,17 @@ def _for_crm(piece: Piece) -> Piece:
     return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))
 
 
-# What the readers forgive, but a shell that runs the file does not.
+# Mistakes that hadoctor's parsers tolerate, but a shell that runs the file does not.
 
 _FAILS_WITH_CR = r"(?m)(?:\A#![^\r\n]*|(?:^|[; \t])(?:fi|done|esac)|^[ \t]*\})(\r+)$"
-"""A line end with which the whole script fails: the interpreter is not found, or a keyword is none."""
+"""A line end with which the whole script fails: with the CR, the interpreter is not found, or a keyword such
+as `fi` is not recognised."""
 _SEMICOLON = "a semicolon without quotes ends the command"
 _LOST_BACKSLASH = "the next words belong to this command, but the line is not continued"
 _COMMENT = "a comment after a backslash, so the line is not continued"
 _SAFE_REPLACEMENTS = ("", " ", "-", "--", '"', "'")
-"""Other characters could become syntax of the shell that nobody meant."""
+"""The texts by which a fix may replace a look-alike character. Others could become shell syntax that nobody
+meant."""
 
 
 class Fault(NamedTuple):
@@ -478,8 +479,8 @@ class Fault(NamedTuple):
 
 
 def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> list[Fault]:
-    """Returns the faults of a script that affect its pcs and crm commands, in order. A text that is not run
-    as it is has none."""
+    """Returns the faults of a script that affect its pcs and crm commands, in order. A text that no shell
+    runs directly, such as a saved session, has none."""
     if not runs_as_is(file):
         return []
     lines = list(_LOGICAL_LINE.finditer(file.text))
@@ -689,8 +690,8 @@ def join_steps(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tupl
         text = "".join(piece.text for piece in commands)
         if not text.strip():
             continue
-        # An optional step is put into an `if`, which makes its commands uncertain. Not so a whole script,
-        # or a step that assigns a variable: `ShellFlow` would forget the value at the `fi`.
+        # An optional step is put into an `if`, which makes its commands uncertain. That is not done with a
+        # whole script or a step that assigns a variable, as `ShellFlow` would forget the value at the `fi`.
         wrapped = optional and not re.search(r"(?m)\A#!|^[ \t]*(?:export )?\w+=", text)
         before, after = ("if maybe; then\n", "\n\nfi\n") if wrapped else ("", "\n\n")
         pieces += (

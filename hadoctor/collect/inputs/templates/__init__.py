@@ -107,8 +107,8 @@ class _TemplateText:
         self.mask = cover_placeholders(bare, self.places)
         """The text with placeholders overwritten by UNKNOWN, and control tags by SILENT."""
         self.holes = list(filter(self._counts, holes(self.mask, kind) if self.places else ()))
-        # In a finished configuration, what looks like a placeholder may be a real value. One certain
-        # placeholder is needed to believe the others.
+        # In a finished configuration, what looks like a placeholder may be a real value. So such words are
+        # only treated as placeholders if at least one of them certainly is one.
         if self.finished and not any(map(self._is_certain, self.holes)):
             self.holes = list(filter(self._is_blanked, self.holes))
         self.only_blanked = bool(self.holes) and all(map(self._is_blanked, self.holes))
@@ -154,8 +154,9 @@ class _TemplateText:
         """Returns whether a hole is really one. A password may have any character, so it counts only if all
         of it is one placeholder."""
         if self._is_blanked(hole):
-            # The tools mask secrets themselves, and no rule judges them. In a file that is used, only a
-            # value with a type is certainly not meant as it is.
+            # A blanked secret or description is no hole: the tools mask secrets themselves, and no rule
+            # judges them. Outside pasted text, a value such as `xxx` may be meant literally, unless its
+            # option takes a number, an address or a keyword.
             is_free = _is_secret(hole, self.kind) or hole.key == "description"
             return not is_free and (
                 self.pasted or (self._is_typed(hole) and not self._from_cluster)
@@ -164,8 +165,8 @@ class _TemplateText:
         return not _is_secret(hole, self.kind) or fills_hole
 
     def _is_blanked(self, hole: PlaceholderWord) -> bool:
-        """Returns whether a hole has only values that somebody has blanked. In a pasted text, those also
-        include names such as `<ADDRESS>`."""
+        """Returns whether a hole has only values that somebody has blanked out, such as `10.0.x.x` or `***`.
+        In a pasted text, those also include names such as `<ADDRESS>`."""
         pattern = f"{BLANKED}|(?:<|&lt;)[A-Za-z].*" if self.pasted else BLANKED
         places = self.within(hole.start, hole.end)
         return bool(places) and all(
@@ -452,10 +453,12 @@ def _as_in_baselines(finding: Finding, text: _TemplateText, targets: Targets) ->
     )
 
 
-# Salt's templates keep the name of the file that they become. Only their states say what they are.
+# Salt's templates keep the name of the file that they become. Only the state files (`.sls`) show that they
+# are templates.
 
 _MAX_LEVELS = 4
-"""From `files/etc/corosync/` up to the folder with the states."""
+"""How many folders are searched for state files, going upwards. This is enough for a template in
+`files/etc/corosync/`."""
 _MAX_STATES = 100
 _HEAD_SIZE = 65536
 

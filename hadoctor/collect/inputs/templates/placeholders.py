@@ -13,7 +13,8 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.language import CIB, CONF, PCS, PCS_CONFIG
 
 UNKNOWN = "\x01"
-"""Covers a placeholder in a masked text."""
+"""The character with which placeholders are overwritten in a copy of the text (the "mask"), so that all
+offsets stay the same."""
 
 _NAME = r"[A-Za-z_][\w.-]{0,80}"
 _MARKED = rf"@@{_NAME}@@|%%{_NAME}%%|(?<![\w@])@[A-Z_]{{2,80}}@|__[A-Z][A-Z\d_]{{0,80}}__"
@@ -124,8 +125,8 @@ def cover_placeholders(text: str, places: list[tuple[int, int]]) -> str:
 
 
 def holes(mask: str, kind: str) -> list[PlaceholderWord]:
-    """Returns the words and values with placeholders, in order. `mask` is the text with its tags and
-    placeholders covered."""
+    """Returns the "holes" of a template, in order: the words and values that have placeholders in them.
+    `mask` is the text with its tags and placeholders covered."""
     candidates = (
         _holes_in_conf(mask)
         if kind == CONF
@@ -273,7 +274,7 @@ def _is_id(before: list[str], kind: str) -> bool:
 # The control tags of Jinja, ERB, EPP and Go templates, and which lines they select.
 
 SILENT = "\x02"
-"""Covers a tag that prints nothing, in a masked text."""
+"""The character that overwrites the tags that print nothing, as `UNKNOWN` does for placeholders."""
 MAX_NESTING = 64
 """The most conditions and loops around one line."""
 MAX_READINGS = 20

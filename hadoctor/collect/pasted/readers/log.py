@@ -1,7 +1,9 @@
 """Reads pasted log lines: syslog, the formats of journalctl, pacemaker.log, corosync.log and dmesg.
 
 A line may lack its time or host. Each line is assigned to a host, and rewritten in a form that
-`facts/logs/records.py` reads."""
+`facts/logs/records.py` reads.
+
+A "clue" is a search text that selects log lines. A "complaint" is a message about a problem."""
 
 from __future__ import annotations
 
@@ -218,8 +220,9 @@ _RESULT_KINDS = (
 def _with_service_errors(
     complaints: Sequence[Complaint], text: str, now: float
 ) -> Iterator[Complaint]:
-    """Yields the complaints. The first one about a failed action gets the error of its service as values, and
-    the service's other lines of that time are left out."""
+    """Yields the complaints. If a service has logged why an action on it failed, that error is added to the
+    `values` of the first complaint about the action, and the service's other lines of that time are left
+    out."""
     explained = [(run, log) for run, log in _action_logs(text, now) if log.by_service]
     unused = {
         run.resource: (run, log) for run, log in reversed(_action_logs(text, now)) if log.lines
@@ -262,7 +265,7 @@ def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> 
 
 
 def has_understood_line(text: str) -> bool:
-    """Returns whether hadoctor can tell of any line in the output of `read_log_lines` what it means."""
+    """Returns whether hadoctor knows the meaning of at least one line in the output of `read_log_lines`."""
     return any(is_understood(record.line) for record in pasted_records(text, {" - ": 0}, 0))
 
 
@@ -285,7 +288,8 @@ def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
 
 
 def pasted_records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
-    """Parses the lines that contain a text in `wanted`, from the output of `read_log_lines`.
+    """Parses the lines that contain a text in `wanted`, from the output of `read_log_lines`. `wanted` maps
+    each text to the number of lines before a match that are parsed too. The text ` - ` is in every line.
 
     A record that is not in the form of syslog holds its whole line, so the `TIME - ` that `read_log_lines`
     has added is removed from it."""

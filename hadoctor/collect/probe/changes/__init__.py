@@ -42,8 +42,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.util.secrets import Masks
 
 CHANGES_MAX = 60
-"""How many of the latest changes are kept. As many again are kept of those that concern a topic or a
-resource."""
+"""How many of the latest changes are kept. In addition, this many are kept of the latest changes that concern
+a resource or a known topic, such as corosync or the firewall."""
 TICKS_PER_SECOND = 100
 """The rate of the clock that /proc/PID/stat counts in."""
 BOOT_SECONDS_MIN = 2.0
@@ -112,8 +112,8 @@ def find_changes(
 
 
 def find_setting_origins(world: World, node: NodeSnapshot) -> Changes:
-    """Returns only the origins of temporary settings, for a node without trouble, whose files and logs are
-    not searched."""
+    """Returns only when and by whom the temporary settings, such as standby or a ban, were made. This is for
+    a node without trouble, whose files and logs are not searched."""
     versions = cib.read_versions(world, node.collected_at - LOOKBACK_SECONDS)
     return Changes(
         now=node.collected_at,

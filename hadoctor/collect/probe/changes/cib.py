@@ -186,9 +186,9 @@ def _affected_things(
             yield thing.option(setting)
 
 
-# Finds since when the temporary settings and orderly stops of a node have been in effect, and who made
-# them. A reported time is never earlier than the evidence shows: a setting older than FORGOTTEN_AFTER
-# counts as forgotten, and repairs end such settings without asking.
+# Finds since when the temporary settings and orderly stops of a node have been in effect, and who made them.
+# Such a time with its author is an `Origin`. The time must never be earlier than the evidence shows, because
+# a setting older than FORGOTTEN_AFTER counts as forgotten, and repairs end such settings without asking.
 
 STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""

@@ -133,7 +133,8 @@ def file_changes(
         for change in _drop_package_changes(candidates, installs)
         if since <= change.time <= world.now() + 1
     ]
-    # Changes that concern a topic or a resource come first, then the latest, as only the first get a diff.
+    # Only the first DIFFERENCES_MAX changes get a diff. So those that concern a resource or a known topic,
+    # such as the firewall, are sorted to the front, and within each group the latest come first.
     kept.sort(
         key=lambda change: (
             change.topic is ChangeTopic.OTHER and not change.concerns_resource,

@@ -43,8 +43,8 @@ _TOOLS = re.compile(
     r"|shutdown|poweroff|halt|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|rm|mv|cp|ln|ch(?:mod|own|grp|attr)"
     r"|vim?|nano|emacs|sudoedit|sed|tee|truncate|(?:user|group)(?:mod|del)|[lv][vg](?:change|remove)"
 )
-"""The programs whose command lines are kept, besides those that belong to a topic. Other command lines may
-contain anything."""
+"""The programs whose command lines are kept, besides those that `topic_of` knows, such as the tools for the
+firewall. Other command lines may contain anything."""
 
 
 def change_clues() -> dict[str, int]:
