@@ -132,7 +132,8 @@ def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) 
 
 RECENT_LOG_TIMEOUT = 10.0
 RECENT_SECONDS = 3600.0
-"""For how long an incident that is over is still explained, and how much of the logs is read before one."""
+"""An incident that is over is still explained for this many seconds. The logs are read from this long before
+it."""
 
 
 def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:

@@ -409,7 +409,7 @@ _SEPARATING = (
 
 def _measured_first(ranked: Sequence[_RankedCause]) -> list[_RankedCause]:
     """Returns the causes with each guess moved below the measured defects that can separate the same nodes. A
-    guess is a finding with `by_exclusion`: it has not observed a cause, and only lists the possible ones."""
+    guess is a finding with `by_exclusion`: its cause is only what remains after others were ruled out."""
     ordered = list(ranked)
     for guess in (entry for entry in ranked if entry[0].reported.finding.by_exclusion):
         at = next(n for n, entry in enumerate(ordered) if entry is guess)

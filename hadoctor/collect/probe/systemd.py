@@ -268,7 +268,7 @@ error."""
 LAST_LINES_SECONDS = 5.0
 """A daemon logs why it gives up within this time before its last line."""
 RUNNING_SECONDS = 120.0
-"""The same for a daemon that still runs, and tries again from time to time."""
+"""Replaces LAST_LINES_SECONDS for a daemon that still runs, and tries again from time to time."""
 CHAIN_MAX, UNITS_PER_STEP_MAX = 6, 100
 """How many dependencies in a row are followed, and how many units are examined at each step."""
 REQUIREMENTS = ("Requires", "Requisite", "BindsTo")
@@ -306,7 +306,8 @@ _ROUTINE_LINE = re.compile(
     r"|Start request|Deactivated|Succeeded|Unit (?:process|entered)|Killing process|Found left-over))"
     r"|systemd: This usually indicates"
 )
-"""Matches what systemd logs about every run of a unit, and its properties tell anyway."""
+"""Matches the lines that systemd logs about every run of a unit. They add nothing to the unit's
+properties."""
 
 
 def explain_services(world: World, facts: Mapping[type, Any]) -> Services | Unknown:
@@ -345,8 +346,8 @@ def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[st
 
 
 def explain_unit(world: World, service: Service) -> Service:
-    """Returns a service with what systemd and its log say about it. These are only details, so a query
-    that fails leaves no gap."""
+    """Returns a service with what systemd and its log say about it. These are only details, so a query that
+    fails does not mark the fact as incomplete."""
     for kind in Missing:
         world = expecting(world, kind)
     unit = f"{service.name}.service"
@@ -428,7 +429,7 @@ def _with_last_run(world: World, service: Service, values: Mapping[str, str]) ->
 def _journal(
     world: World, since: int, until: int, matches: list[str], *texts: str
 ) -> tuple[Record, ...]:
-    """Returns the last lines that contain one of `texts`. A limit of the period is 0 if there is none."""
+    """Returns the last lines that contain one of `texts`. `since` and `until` are 0 for no limit."""
     clues = dict.fromkeys(texts, 0)
     excerpt = world.on_node(read_journal, since, until, matches, JOURNAL_LINES_MAX, clues)
     return excerpt.records if isinstance(excerpt, LogExcerpt) else ()

@@ -40,8 +40,8 @@ from hadoctor.model.pacemaker.services import (
 T = TypeVar("T")
 RESOURCES_MAX, TESTS_MAX = 300, 8
 END_OF_TEST = "end-of-configuration"
-"""A program without a test is given this unknown setting last. If it rejects that one, it has accepted all
-the others."""
+"""A program that has no option to test its configuration is started with this invalid setting as its last
+one. If it rejects that setting, it has accepted all the others."""
 _GROUP_PARAMETER = "the parameter group"
 _LOG = re.compile(r"log(?!in)")
 _CREATED = re.compile(
@@ -334,7 +334,8 @@ class _NodeInspector:
             # The number only matters for files that move between the nodes.
             before = prerequisites(self.pacemaker, resource)
             shares_files = any(is_agent(other, "ocf:heartbeat:Filesystem") for other in before)
-            # A user that only a configuration names, as for the workers of a web server, may own none.
+            # A user that only a configuration names, as for the workers of a web server, may own no such
+            # files.
             is_own = need.name in self.entries[resource].user or need.origin == _GROUP_PARAMETER
             return need._replace(value=str(id_) * (shares_files and is_own))
 

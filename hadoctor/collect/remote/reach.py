@@ -179,7 +179,8 @@ def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:
 
 MAX_NODES = 64
 MAX_ADDRESSES = 8
-"""A hostile nodelist must not make us open thousands of connections."""
+"""Limits on the nodes and on the addresses of each, so that a hostile nodelist cannot make hadoctor open
+thousands of connections."""
 _PAIR = re.compile(r"\s*(name|ring\d_addr|cluster_name)\s*:\s*([^\s#}]+)")
 
 

@@ -30,7 +30,8 @@ from hadoctor.util.secrets import Masks
 
 CIB_FOLDER = "/var/lib/pacemaker/cib"
 MAX_CIBS = 5
-"""Passwords are collected from the CIB and its latest backups: the logs may have an earlier one."""
+"""How many versions of the CIB are searched for passwords to mask. The latest backups are included, as the
+logs may still have an earlier password."""
 
 
 class Node:
