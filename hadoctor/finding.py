@@ -79,11 +79,13 @@ class Fix(NamedTuple):
     title: str
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
+    with_all_nodes: str = ""
+    """The title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
 
 
-def guided(title: str) -> Fix:
+def guided(title: str, *, with_all_nodes: str = "") -> Fix:
     """Returns a fix without edits, whose title tells the user what to do."""
-    return Fix(title, (), Applicability.GUIDED)
+    return Fix(title, (), Applicability.GUIDED, with_all_nodes)
 
 
 class Note(NamedTuple):

@@ -42,6 +42,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     cause = cause._replace(follows=tuple(map(_without_guess, cause.follows)))
     if snapshots.is_local_only:
         return _with_probe_advice(cause, snapshots)
+    cause = Cause(_for_all_nodes(cause.finding), tuple(map(_for_all_nodes, cause.follows)))
     root, condition = cause.finding, _observed_conditions(cause.finding)
     examined = {member.name for member in snapshots.members}
     # All the missing nodes were reached over ssh (`visits`) and examined.
@@ -79,6 +80,12 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         for consequence in cause.follows
     )
     return Cause(root, tuple(consequences))
+
+
+def _for_all_nodes(reported: Reported) -> Reported:
+    """Returns the finding without the advice to examine the other nodes, which has just been tried."""
+    fix = reported.finding.fix
+    return _with_fix(reported, fix.with_all_nodes) if fix and fix.with_all_nodes else reported
 
 
 def _without_guess(consequence: Reported) -> Reported:

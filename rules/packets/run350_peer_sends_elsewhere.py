@@ -47,13 +47,11 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import Flow
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 
-from ._shared import group_paths
-
-COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
+from ._shared import COMPARE_FIX, group_paths
 
 
 @rule(

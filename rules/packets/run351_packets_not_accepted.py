@@ -49,7 +49,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
-from ._shared import group_paths
+from ._shared import COMPARE_FIX, group_paths
 
 RECENT_SECONDS = 60.0
 """A log message counts as current for this many seconds, as in RUN010."""
@@ -79,7 +79,7 @@ def packets_not_accepted(
             f" but this node uses {running.transport}",
             group.capture_evidence(f"{path.passed} from {path.route.peer} passed the firewall"),
             why="knet sends from the port that it sends to, and udp and udpu from another one",
-            fix=guided("compare corosync.conf on the nodes: hadoctor diagnose --all"),
+            fix=COMPARE_FIX,
             about=group.about,
             data=path,
         )
@@ -98,7 +98,11 @@ def packets_not_accepted(
             ),
             why=_rejection_reason(path, running, key),
             severity=group.severity,
-            fix=guided("compare the keys and corosync.conf of the nodes: hadoctor diagnose --all"),
+            fix=guided(
+                "compare the keys and corosync.conf of the nodes: hadoctor diagnose --all",
+                with_all_nodes="give all nodes the same authkey and corosync.conf,"
+                " and restart corosync where they change",
+            ),
             about=group.about,
             data=group.first,
         )

@@ -4,7 +4,7 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.run import explain_report
 from hadoctor.facts.node.packet_paths import OnPath
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Severity
+from hadoctor.finding import Severity, guided
 from hadoctor.report.cluster_board import document
 from hadoctor.thing import links, node
 from tests.diagnosis.test_cause import found, tree
@@ -114,3 +114,11 @@ def test_a_node_that_misses_the_majority_is_the_one_that_dropped_out():
     (cause,) = explain_report(diagnosis.report._replace(findings=(missing,)), snapshots).causes
     assert (cause.finding.on, cause.finding.affects) == (("n3",), ("n1", "n2"))
     assert cause.finding.finding.fix.title.startswith("on n3: ")
+
+
+def test_a_diagnosis_of_all_nodes_does_not_advise_another_one():
+    diagnosis = diagnosed(recorded("healthy"))
+    fix = guided("hadoctor diagnose --all", with_all_nodes="copy the file")
+    symptom = changed(found("RUN350", node("n2")), fix=fix, at=evidence("n1:packets", "x"))
+    report = explain_report(diagnosis.report._replace(findings=(symptom,)), diagnosis.snapshots)
+    assert report.causes[0].finding.finding.fix.title == "copy the file"

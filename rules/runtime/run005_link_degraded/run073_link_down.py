@@ -51,6 +51,11 @@ from hadoctor.thing import links, node
 
 from . import STATS, address_suffix
 
+CHECK_LINK = "check the cables and switch of that link"
+LINK_FIX = guided(
+    f"{CHECK_LINK}, and run 'hadoctor diagnose' on the other node", with_all_nodes=CHECK_LINK
+)
+
 
 @rule(
     "RUN073",
@@ -59,7 +64,7 @@ from . import STATS, address_suffix
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
-    advice="check the cables and switch of that link, and run 'hadoctor diagnose' on the other node",
+    advice=CHECK_LINK,
 )
 def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
     running, knet, rings = health
@@ -98,6 +103,7 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
                 why="no other link works"
                 if not working
                 else f"{working} other link{'s still work' if working > 1 else ' still works'}",
+                fix=LINK_FIX,
                 about=(*links(link), *map(node, names)),
             )
     for ring in rings.links:
@@ -138,6 +144,7 @@ def _unmarked_ring_finding(ping: Ping) -> Finding:
         f"ring {ping.link} to {ping.name} is down",
         at=evidence(sh("ping -- {}", ping.peer), "no answer, not even to ARP"),
         why="only the other ring still works, although corosync has not marked this one as faulty",
+        fix=LINK_FIX,
         about=(*links(ping.link), node(ping.name)),
         layer="network",
     )
