@@ -59,3 +59,10 @@ def test_all_formats_of_a_bundle(run, monkeypatch):
     assert 'first_cause{code="RUN029",trigger="cut-off"} 1' in run(
         "diagnose", bundle, form="prometheus"
     )
+
+
+@pytest.mark.parametrize(("name", "survivor"), [("power-loss", "node3"), ("network-cut", "node1")])
+def test_a_survivor_that_is_not_the_dc_knows_that_the_loss_came_first(run, name, survivor):
+    journal = FIXTURES / "incidents" / name / survivor / "journal.log.gz"
+    (incident,) = run("history", journal)["incidents"]
+    assert "was fenced after it dropped out of the cluster" in incident["cause"]

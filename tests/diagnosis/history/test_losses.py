@@ -197,3 +197,19 @@ def test_a_kill_that_ends_a_slow_stop_belongs_to_it(tmp_path):
     after = say(9, "oak", KILLED) + start(9, "oak", "ash elm")
     (incident,) = told(tmp_path, STOPPED, after).incidents
     assert incident.trigger.value == "shut-down"
+
+
+def test_the_links_of_a_missing_node_are_no_incident_of_their_own(tmp_path):
+    down = say(200, "ash", "corosync[80]:   [KNET  ] link: host: 3 link: 0 is down")
+    (incident,) = told(tmp_path, running(), lose(0, "ash elm", "oak"), down).incidents
+    assert incident.absent == ("oak",)
+
+
+def test_the_stop_of_corosync_after_a_fatal_error_is_not_orderly(tmp_path):
+    fatal = "Shutting cluster down because pacemaker-based[181] had fatal failure"
+    parts = (
+        say(0, "oak", f"pacemakerd[7]:  warning: {fatal}"),
+        ring(2, "ash elm oak", joined="oak"),
+        say(28, "oak", "corosync[80]:   [SERV  ] Unloading all Corosync service engines."),
+    )
+    assert told(tmp_path, running(), *parts).incidents[-1].trigger.value == "daemon-died"

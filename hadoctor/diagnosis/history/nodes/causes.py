@@ -340,13 +340,36 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     )
 
 
+_FAILURE_TO_FENCING = 120.0
+"""Seconds before the loss of a node in which a failure there may be the reason for its fencing."""
+
+
+def _fencing_follows_loss(case: AbsenceCase) -> bool:
+    """Returns whether the logs show that the node was lost before its fencing was ordered."""
+    fencing, split = case.fencing, case.split
+    if fencing.decision or not split:
+        return bool(fencing.decision)
+    if fencing.request:
+        return fencing.request.time >= split.time
+    # Only the DC logs the decision. But the scheduler fences a node that is lost or on which a resource has
+    # failed, and every node logs the fail counts.
+    result = fencing.announcement
+    failures = case.events.find(
+        "fail-count", "failed", since=split.onset - _FAILURE_TO_FENCING, until=split.time
+    )
+    return bool(
+        result
+        and result.get("client")
+        and not fencing.client
+        and result.time >= split.time
+        and not any(failure.get("where") == case.node for failure in failures)
+    )
+
+
 def unknown_cause(case: AbsenceCase) -> AbsenceCause:
     """Returns what can be said about an absence whose cause the logs do not show."""
     fencing, split, wanted = case.fencing, case.split, case.missing_logs
-    follows_loss = fencing.decision or (
-        split and fencing.request and fencing.request.time >= split.time
-    )
-    if fencing.success and not follows_loss:
+    if fencing.success and not _fencing_follows_loss(case):
         # Nothing shows that the loss came before the fencing, so it may be the effect of the fencing.
         requester = () if fencing.requester in ("", *case.events.logs) else (fencing.requester,)
         text, start = "a reason that these logs do not show", min(case.onset, case.absence.end)
@@ -384,6 +407,8 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
 
 _CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
 """The signals that mean a crash and not a kill, by number and by name."""
+_FATAL_ERROR_TO_STOP = 60.0
+"""The maximum seconds from a fatal error of Pacemaker to the stop of corosync that ends its shutdown."""
 
 
 def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
@@ -402,6 +427,8 @@ def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
         if first and death.time <= first.time + ROUNDING_ERROR
     ]
     ending = next(iter(case.early_events("corosync-ending")), None)
+    if ending and (fatal := _fatal_error_before(case, ending)):
+        return _describe_death(case, fatal, fatal)
     # If Pacemaker's daemons died only because corosync was stopped under them, the cause is that stop.
     if (
         first_deaths
@@ -426,6 +453,15 @@ def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
             logs_wanted_from=case.missing_logs,
         )
     return None
+
+
+def _fatal_error_before(case: AbsenceCase, ending: NodeEvent) -> NodeEvent | None:
+    """Returns the fatal error after which Pacemaker stopped corosync. That stop looks like an orderly one,
+    and comes only when all of Pacemaker's daemons have ended."""
+    since, until = ending.time - _FATAL_ERROR_TO_STOP, ending.time - ROUNDING_ERROR
+    events = case.events.find("daemon-died", "pacemakerd", on=case.node, since=since, until=until)
+    latest = [event for event in events if event.kind == "pacemakerd" or event.get("fatal")][-1:]
+    return next((event for event in latest if event.get("fatal")), None)
 
 
 def _root_death(deaths: Sequence[NodeEvent]) -> NodeEvent:

@@ -147,8 +147,13 @@ def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incid
     # `ends[n]` is the latest end of the periods up to number n. So a sign is within some period if it is
     # not after that end for the last period that began before it.
     ends = list(accumulate((end for _, end in periods), max))
+    absent_since = {node: loss.start for loss in losses for node in loss.absent}
     groups: list[list[NodeEvent]] = []
     for sign in index.find(*_NEAR_MISS_KINDS):
+        # The links of a node that has not rejoined belong to its loss, however late they go down.
+        link_ends = (sign.node, *index.node_names(sign.get("id"))) if sign.kind == "link" else ()
+        if any(absent_since.get(node, INF) <= sign.time for node in link_ends):
+            continue
         at = bisect_right(periods, (sign.time, INF))
         if (at and sign.time <= ends[at - 1]) or _is_routine(index, sign):
             continue
