@@ -12,8 +12,10 @@ from hadoctor.defect import STOP_INTENTS, Intent
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, count_urgent, is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.gaps import timed_out
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Hint, HintKind, Reported
 from hadoctor.phrase import listed
@@ -56,8 +58,31 @@ def _with_origins(cause: Cause, snapshots: Snapshots) -> Cause:
     if not any(reported.finding.intents for reported in cause.findings):
         return cause
 
-    origins = (hint for reported in cause.findings for hint in origin_hints(reported, snapshots))
+    origins = (
+        hint
+        for reported in cause.findings
+        if not _has_failed(reported, cause, snapshots)
+        for hint in origin_hints(reported, snapshots)
+    )
     return cause._replace(leads=(*dict.fromkeys(origins), *cause.leads))
+
+
+def _has_failed(reported: Reported, cause: Cause, snapshots: Snapshots) -> bool:
+    """Returns whether the daemon of a finding has died, or has failed to start again. An orderly stop in
+    its log is then not why it is down."""
+    if not set(reported.finding.intents) & set(STOP_INTENTS.values()):
+        return False
+    if cause.incident and cause.incident.trigger is Trigger.DAEMON_DIED:
+        return True
+    return any(
+        isinstance(log := member.facts.get(Log), Log)
+        and isinstance(changes := member.facts.get(Changes), Changes)
+        and (stop := changes.origin(STOP_INTENTS["corosync"]))
+        and log.failed_exit
+        and (log.failed_exit.last or 0) > stop.time
+        for member in snapshots.members
+        if snapshots.is_local_only or member.name in reported.on
+    )
 
 
 def _unread_source_hints(snapshots: Snapshots) -> Iterator[Hint]:

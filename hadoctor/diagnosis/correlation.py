@@ -56,7 +56,11 @@ class Effect(Flag):
 # The effects of changes.
 
 _EFFECTS_BY_TOPIC = {
-    ChangeTopic.COROSYNC: ((r"qnetd", Effect.NONE), (r"qdevice", Effect.QUORUM_DEVICE)),
+    ChangeTopic.COROSYNC: (
+        (r"qnetd", Effect.NONE),
+        (r"qdevice", Effect.QUORUM_DEVICE),
+        (r"uidgid\.d", Effect.PACEMAKER),
+    ),
     ChangeTopic.PACEMAKER: (
         (r"\b(?:pcsd?|crmsh)\b", Effect.NONE),
         (r"sbd|watchdog|fence|stonith", Effect.FENCING),
@@ -69,7 +73,7 @@ _EFFECTS_BY_TOPIC = {
     ),
 }
 """The names within a topic that have a narrower effect than the topic. No daemon on a node reads the files
-of qnetd, pcs or crmsh."""
+of qnetd, pcs or crmsh, and uidgid.d only says which local users may connect to corosync."""
 _SHELLS = ("pcs", "crm")
 _SHELL_CHANGES = (
     "move ban migrate relocate clear unmigrate unmove update set unset create delete remove add"

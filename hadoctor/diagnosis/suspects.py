@@ -89,6 +89,8 @@ class _NodeChanges(NamedTuple):
     """Seconds by which the node's clock is ahead."""
     never_joined: frozenset[str]
     """The nodes that have not been members since this node's corosync started."""
+    was_complete: bool
+    """Whether all nodes are known to have been members since then."""
 
 
 class _Problem(NamedTuple):
@@ -195,6 +197,8 @@ class SuspectFinder:
             proven_before = min(
                 _last_good_start(node.fact.changes, onset), until - UNEXPLAINED_WINDOW
             )
+            # A boot after which all nodes were members has not separated them.
+            booted_well = node.was_complete and problem.shows & MEMBERSHIP_CONDITIONS
             before = [
                 change
                 for change in node.fact.changes
@@ -203,6 +207,7 @@ class SuspectFinder:
                 + (CIB_WRITE_DELAY if change.sort is NodeChangeKind.CIB else ROUNDING_ERROR)
                 and (is_involved or _is_cluster_wide(change))
                 and not _is_successful_start(change, onset)
+                and not (booted_well and change.sort is NodeChangeKind.BOOT)
                 and not _is_proven_harmless(change, proven_before, problem)
             ]
             for change, applied_by in group_changes(before):
@@ -299,8 +304,14 @@ def _nodes_with_changes(members: Sequence[Member]) -> Iterator[_NodeChanges]:
             seconds = (
                 offset.seconds if isinstance(offset, ClockOffset) and len(references) == 1 else 0.0
             )
+            running, never_joined = member.facts.get(RunningMap), _never_joined(member)
+            was_complete = isinstance(running, RunningMap) and running.nodes and not never_joined
             yield _NodeChanges(
-                member.name, _with_running_differences(fact, member), seconds, _never_joined(member)
+                member.name,
+                _with_running_differences(fact, member),
+                seconds,
+                never_joined,
+                bool(was_complete),
             )
 
 

@@ -203,3 +203,22 @@ def test_a_node_that_never_was_a_member_did_not_go_missing():
     assert said(retired._replace(worked=T - 900)) == [
         "the host was booted 2 s before n4 went missing"
     ]
+
+
+def test_a_boot_after_which_all_nodes_were_members_is_no_suspect():
+    boot = Change(
+        NodeChangeKind.BOOT, T - 9, "the host was booted", topic=ChangeTopic.HOST, applies=True
+    )
+    keys = {"nodelist.node.0.name": "n2", "nodelist.node.0.nodeid": "2"}
+
+    def hints(keys):
+        snapshot = node(boot)
+        snapshot = snapshot._replace(facts={**snapshot.facts, RunningMap: RunningMap(keys)})
+        return with_changes([MISSING], local_snapshots(snapshot, DEFAULTS))[0].leads
+
+    assert hints(keys)
+    assert not hints(keys | {"runtime.members.2.status": "left"})
+
+
+def test_the_users_of_corosync_do_not_separate_nodes():
+    assert not leads(MISSING, edit("/etc/corosync/uidgid.d", 10))
