@@ -394,14 +394,29 @@ class _IncidentLinker:
             )
 
         def stays_ahead(other: Cause) -> bool:
-            explained = other.incident or causal_role(other.finding).causes
+            role = causal_role(other.finding)
+            explained = other.incident or role.causes or (other.follows and not role.shows)
             return weight(other) > weight(cause) or (
                 weight(other) == weight(cause) and bool(explained)
             )
 
         others = [other for number, other in enumerate(self.causes) if number not in replaced]
         place = next((n for n, other in enumerate(others) if not stays_ahead(other)), len(others))
-        others.insert(min(place, *replaced), cause)
+        # A cluster is meant to survive an orderly stop, so the defect that kept it from doing so leads.
+        # So does a defect that breaks Pacemaker on the node where a daemon died.
+        incident = cause.incident
+        yields = incident and (
+            incident.is_orderly
+            or (
+                incident.trigger is Trigger.DAEMON_DIED
+                and any(
+                    causal_role(other.finding).causes & Condition.PACEMAKER_FAILING
+                    and self._seen_on(other.finding) == self._hosts([incident.node or ""])
+                    for other in others[:place]
+                )
+            )
+        )
+        others.insert(place if yields else min(place, *replaced), cause)
         self.causes = others
 
     def _link_resources(self, incident: Incident) -> None:
@@ -448,10 +463,17 @@ class _IncidentLinker:
         """Returns a line on the main incident that no finding describes. What people did on purpose is left
         out, unless it got a node fenced."""
         routine = Trigger.COMMAND, Trigger.POLICY, Trigger.SHUT_DOWN
+        # "These logs do not show why" would contradict the finding that has the reason.
+        explained = [
+            cause.incident
+            for cause in self.causes
+            if cause.incident and cause.incident.trigger is Trigger.UNKNOWN
+        ]
         untold = tuple(
             incident
             for incident in self.history.incidents
-            if incident not in self.told and (incident.fenced or incident.trigger not in routine)
+            if incident not in self.told
+            and (incident.fenced or not (incident.trigger in routine or incident in explained))
         )
         if any(incident.fenced for incident in self.history.incidents) or not any(
             # A fenced node does not log its own fencing, and an older one is not in the logs that were read.
@@ -610,6 +632,9 @@ def _node_clauses(
         for name in incident.absent:
             orderly = incident.trigger is Trigger.SHUT_DOWN
             phrases[name] = "was stopped" if orderly else "was lost"
+            # If no node is known to be at fault, it may be this one that is cut off.
+            if incident.node is None and not _went_down(incident):
+                phrases[name] = "is out of reach"
             if name in incident.fenced:
                 by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
                 phrases[name] = "was fenced" if by_order else "was lost and fenced"
