@@ -74,6 +74,10 @@ from ._packets import (
     obstacle_message,
 )
 
+WHY = "this node and its peers cannot reach each other on this port"
+WHY_STILL_UP = (
+    "the link is still up, probably as the firewall remembers the connection; a restart will cut it"
+)
 WHY_DROPPED = "these packets arrive at the interface, but do not get through the firewall"
 
 
@@ -144,10 +148,24 @@ def cluster_port_blocked(
             yield Finding(
                 obstacle_message(obstacle),
                 at,
-                why=f"this node and its peers cannot reach each other on this port{remark}",
+                why=(WHY_STILL_UP if _is_still_up(obstacle, running, knet) else WHY) + remark,
                 about=affected_things(obstacle),
                 data=obstacle,
             )
+
+
+def _is_still_up(
+    obstacle: FirewallObstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown
+) -> bool:
+    """Returns whether all the links that need these packets are connected."""
+    if isinstance(running, Unknown) or isinstance(knet, Unknown):
+        return False
+    connected = {
+        (f"link {state.link}", running.name(state.nodeid))
+        for state in knet.links
+        if state.connected
+    }
+    return all((packet.service, packet.peer) in connected for packet in obstacle.packets)
 
 
 def _is_lost_one_way(

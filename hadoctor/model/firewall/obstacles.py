@@ -89,8 +89,9 @@ def obstacles_for(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Firewa
 def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
     first = judgements[0]
     affected = [judgement.packet for judgement in judgements]
+    # With udpu a node also sends to itself, which must not count as one more peer.
     peer_names = dict.fromkeys(
-        ITSELF if packet.itself else str(packet.peer_address) for packet in affected
+        [str(packet.peer_address) for packet in affected if not packet.itself] or [ITSELF]
     )
     peers = next(iter(peer_names)) + (
         f" and {len(peer_names) - 1} more" if len(peer_names) > 1 else ""

@@ -80,7 +80,9 @@ def file_system_full(storage: Storage) -> Findings:
                 sh("df -- {}", space.path),
                 f"{space.mount}: {amount(space.free)} free of {amount(space.total)}",
             ),
-            why=next(why for path, why in EFFECTS if space.path.startswith(path)),
+            why="corosync cannot store its ring ID, and exits"
+            if space.mount == "/var/lib/corosync"
+            else next(why for path, why in EFFECTS if space.path.startswith(path)),
             severity=Severity.ERROR if space.free < MIB and needed else Severity.WARNING,
             about=(file(mount),),
         )

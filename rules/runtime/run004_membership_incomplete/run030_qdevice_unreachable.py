@@ -72,7 +72,10 @@ def qdevice_unreachable(
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        yield _unconnected(device, unit_of(services, "corosync-qdevice"), log)
+        finding = _unconnected(device, unit_of(services, "corosync-qdevice"), log)
+        if isinstance(quorum, QuorumState) and quorum.provider and not quorum.quorate:
+            finding = finding._replace(why="this node has no quorum, and this vote is missing")
+        yield finding
     # The device is the voter with ID 0, here with 0 votes. Each member sees it as alive (A), but not voting
     # (NV).
     gives_no_vote = Voter(0, 0) in voters and all(
