@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from hadoctor.syntax.shell import ShellStep
 
 QUOTE_DISTANCE = 1000
-"""How far from its places a finding may quote the text, in bytes."""
+"""Secrets are searched for within this many bytes of the positions that a finding and its notes point to."""
 _TEXT_READER = re.compile(rb"\b(?:crm|cibadmin|tee)\b")
 """The programs that may read a configuration from a pipe."""
 

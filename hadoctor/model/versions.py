@@ -33,7 +33,7 @@ SETTINGS_SECTIONS = ("crm_config", "rsc_defaults", "op_defaults")
 _SINGLE_OBJECT_SECTIONS = (*SETTINGS_SECTIONS, "fencing-topology")
 _REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "template")
 HEAD, MEMBERS, OPERATIONS = "head", "members", "operations"
-"""Parts of an object. The head is its attributes, and the children that belong to no other part."""
+"""Names for parts of an object. The head is the object's attributes, and the children of no other part."""
 
 
 class Key(NamedTuple):

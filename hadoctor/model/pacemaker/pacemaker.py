@@ -370,7 +370,7 @@ class ResourcesByPosition:
 
 
 class Sample(Pacemaker):
-    """A configuration that keeps only the first of each kind of similar resources. Its constraints may name
+    """A configuration that keeps only one of each set of similar resources. Its constraints may name
     resources that were left out."""
 
     def __init__(self, original: Pacemaker, configuration: Element) -> None:

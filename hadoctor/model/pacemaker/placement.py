@@ -304,8 +304,9 @@ def is_complete_configuration(pacemaker: Pacemaker) -> bool:
     and resources, as such commands usually set up a new cluster."""
     if pacemaker.is_complete:
         return True
-    # The assumption below is not for pcs. Its output is partial only if it hides statements, and for its
-    # commands collect/inputs/pacemaker.py has already judged this when it set `is_partial`.
+    # That assumption is not made for pcs. The output of pcs is partial only if it hides statements. For pcs
+    # commands, collect/inputs/pacemaker.py has already decided whether they set up a new cluster, when it set
+    # `is_partial`.
     if HiddenParts.STATEMENTS in pacemaker.hidden_parts or pacemaker.notation == "pcs":
         return False
     nonempty = {part.tag for part in pacemaker.configuration.children if part.children}

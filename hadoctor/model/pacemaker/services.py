@@ -153,7 +153,7 @@ _GENERAL = ServiceEntry(
 
 def service_of(resource: Resource) -> ServiceEntry:
     """Returns what is known about the service of a primitive, with its parameters filled in. A service that
-    is not in the catalogue gets what the usual names of parameters tell."""
+    is not in the catalogue is described by its parameters with common names, such as `config`."""
     agent = resource.agent
     if agent is None:
         return ServiceEntry(resource.id)
@@ -194,7 +194,8 @@ def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str])
             value = posixpath.normpath(value) if value.startswith("/") else value
             if any(match[1] not in known or known[match[1]] in from_cib for match in matches):
                 from_cib.add(value)
-            # What the resource names is used even if it does not exist.
+            # A value from the resource's parameters replaces all alternatives, even if that file does not
+            # exist.
             if matches and alternatives:
                 return (value,)
             values.append(value)
@@ -433,7 +434,8 @@ def double_mounts(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator
 
 # Resources that build on each other: disks, volumes, file systems, and services with data on them.
 #
-# Determined by their agents, according to the descriptions in resource-agents 4.12 and drbd-utils.
+# The agent of a resource tells which of these it is, according to the descriptions in resource-agents 4.12
+# and drbd-utils.
 
 VOLUME_AGENTS = tuple(
     f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "mdraid", "Raid1", "iscsi")

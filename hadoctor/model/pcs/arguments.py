@@ -16,7 +16,7 @@ from hadoctor.syntax.pcs import Invocation, PcsPair, Word, unquote_word
 
 _WORD = re.compile(r"[^\s\\]+")
 IMPLIED = -2
-"""The `name_start` of a word that pcs implies and that is not in the text."""
+"""A special value of `Word.name_start`, usually an offset: pcs adds this word, and the text lacks it."""
 
 
 class NotUnderstoodError(Exception):

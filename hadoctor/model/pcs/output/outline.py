@@ -156,7 +156,7 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
         ):
             path.pop()
         # In flat text of an older release, a resource after a group member may or may not be in that group.
-        # It becomes a top-level entry, and is marked `doubtful`.
+        # It becomes a top-level entry, with `is_doubtful` set.
         if (
             flat
             and path
