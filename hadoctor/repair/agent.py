@@ -1,4 +1,4 @@
-"""The only agent that changes a node. It runs there from memory, under Python 3.6.
+"""The only agent that changes a node. It is sent to the node and runs from memory, even on Python 3.6.
 
 It applies repairs with the node's own journal, and rolls each back unless hadoctor confirms it over the
 same connection. It also executes the steps of rollouts, and answers the remote calls of the probes."""
@@ -43,7 +43,7 @@ from hadoctor.util.secrets import KEY_MIN, Masks
 KEY_SIZE = 256
 TIMEOUT = 20.0
 LOCK_WAIT = 2.0
-"""Seconds for an interrupted run to finish its rollback."""
+"""Seconds to wait for the journal's lock, which an interrupted run holds until its rollback ends."""
 _SERVICE = ("systemd-run", "--quiet", "--property=RuntimeMaxSec=1d")
 _STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
 
@@ -55,7 +55,9 @@ class Node:
         self.journal = journal
         self._held: ExitStack | None = None  # the journal's lock
         self._results: Queue[Result] = Queue()  # from the repair's thread
-        self._verdicts: Queue[str | None] = Queue()  # to that thread; "" keeps the repair
+        self._verdicts: Queue[str | None] = (
+            Queue()
+        )  # objections for that thread; "" keeps the repair
         self._waiting = False
         self._busy = threading.Lock()
 
@@ -158,7 +160,7 @@ class Node:
         self._results.put(Result(Status.WAITING))
         objection = self._verdicts.get()
         if objection is None:
-            # Not an objection: the repair has not failed, and may be tried again.
+            # Raised instead of returned, so that the repair is not marked as failed and may be tried again.
             raise StoppedError("hadoctor was interrupted, or its connection was lost")
         return objection
 
@@ -251,7 +253,7 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
 
 
 def processes(names: list[str]) -> Any:
-    """Lists these processes anew, as the probes cache their list. Daemons have no secrets in arguments."""
+    """Lists these processes, bypassing the probes' cache. The daemons' arguments contain no secrets."""
     return ProcessList(add_process_details).named(names)
 
 

@@ -75,7 +75,7 @@ def apply(
                 _roll_back(journal, entry.identity, f"{type(error).__name__}: {error}")
             raise
         finally:
-            # Only now: if this process is killed during the rollback, the timer finishes it.
+            # Stopped last: if this process is killed during the rollback, the timer finishes the rollback.
             rollback_timer.stop()
 
 
@@ -150,7 +150,8 @@ class DeferSignals:
             self._raise_pending()
 
 
-# A repair planned on another computer saw stars for secrets. Its change is applied to the real lines.
+# A repair planned on another computer is based on files with stars in place of secrets. These functions apply
+# its change to the real file.
 
 AFFECTS_SECRET = "it affects a secret, which does not leave the node"
 _STAR = ord("*")
@@ -213,7 +214,7 @@ class Fingerprint(NamedTuple):
 
     size: int
     digest: str
-    """Its SHA-256, or the beginning of it; empty for a key that is too short to have one."""
+    """A prefix of the content's SHA-256, or all of it; empty for a very short key, or a masked text."""
 
 
 class FileOrigin(NamedTuple):

@@ -195,7 +195,7 @@ MAX_COMMAND_LENGTH = 240
 
 
 def patch_instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Iterator[str]:
-    """Yields the lines of a procedure for a patch. They follow a condition, and so have no `$`."""
+    """Yields a patch as instructions. They lack the `$ ` of commands that are safe to paste unchecked."""
     forward = shell_commands(patch.do, before, shell)
     # The shells reject an old value that is invalid, and choose their own ids.
     backward = shell_commands(patch.undo, after, Shell.NONE)

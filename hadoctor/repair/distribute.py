@@ -36,7 +36,7 @@ from hadoctor.util.secrets import KEY_MIN, Masks
 
 
 class Version(NamedTuple):
-    """Equivalent copies of a file. `number` is their config_version; a `defect` forbids distributing it."""
+    """Equivalent copies of a file. `number` is their config_version; `defect` says why none may be copied."""
 
     nodes: tuple[str, ...]
     running: tuple[str, ...] = ()
@@ -164,7 +164,7 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
         for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
             assert isinstance(interfaces, Interfaces)
             ip = parse(entry.text)
-            # Only another address in the same network counts: a missing one is not the file's fault.
+            # The file is wrong only if the host has another address in that network, not if it has none.
             if (
                 isinstance(ip, Literal)
                 and interfaces.in_network_of(ip)
@@ -479,8 +479,9 @@ def _why_manual(transfer: Transfer, target: LiveHost, everywhere: bool) -> str:
 
 
 def transfer_commands(transfer: Transfer) -> tuple[str, str]:
-    """Returns root's commands for the receiver: a replaceable copy next to the old file, and the
-    install."""
+    """Returns two commands for root on the receiving node: one fetches the file as PATH.new (any other way to
+    copy it will do), and the other checks and installs it.
+    """
     order = transfer.order
     node = order.origin.node
     mode = f"{order.mode:o}"

@@ -311,7 +311,7 @@ class DrillPlan(NamedTuple):
     expected: DrillPreview
     addresses: tuple[ProbedAddress, ...]
     limit: float
-    """Seconds for the cluster to settle, each way."""
+    """Seconds for the cluster to settle after the standby begins, and again after it ends."""
     targets: Targets
 
 
@@ -408,7 +408,7 @@ class _Drill:
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
             self.notify(f"aborted: {abort}")
-            # The standby gets an empty span, so that `_gaps` counts all silence as the return phase.
+            # The standby phase gets no duration, so that `_gaps` assigns every outage to the return phase.
             self._spans = [(start, start)]
         self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, broken=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))

@@ -230,9 +230,9 @@ class Executor:
         # After the command, restore the exact contents of files that nobody has changed since.
         intact = [old for old in record.touched if record.ended and _digest(old.path) == old.after]
         links = disk.find_links(record.folders)
-        certain = record.harmless or not record.done  # the undo needs no test
-        # Links are restored one by one, so the command may fail: a unit that was disabled by its alias no
-        # longer has this name.
+        certain = record.harmless or not record.done  # the undo runs without asking `done` first
+        # If the links are known, `restore_links` restores them, so a failure of the undo command is ignored.
+        # It fails for a unit that was disabled by its alias, as that name no longer exists.
         by_links = record.ended and bool(record.folders)
         if record.undo and (certain or self._succeeds(record.done)):
             if (record.harmless or record.done) and not by_links:
@@ -285,7 +285,7 @@ def _digest(path: str) -> str | None:
     try:
         file = disk.read_file(path)
     except RefusedError:
-        return ""  # unreadable: equal to no digest, nor to a missing file
+        return ""  # unreadable; differs from every digest, and from the None of a missing file
     return file and file.digest
 
 
@@ -479,7 +479,7 @@ def _try_run(*command: str) -> None:
 
 
 LOCK_TIMEOUT = 30.0
-"""Seconds to wait for the lock: if the repairing process hangs, the operator must not stay cut off."""
+"""Seconds until the timer rolls back without the lock: a hung repair must not keep the operator cut off."""
 ORPHAN_WAIT = 2.0
 """Seconds for the last command of the dead process to end, so that the rollback comes after it."""
 MAX_ATTEMPTS = 12

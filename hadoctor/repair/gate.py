@@ -112,7 +112,7 @@ class Gate:
         return self.whole_run(tasks)
 
     def predict_printed(self, rollout: Rollout) -> Prediction:
-        """Judges a rollout whose conditions a human checks."""
+        """Judges a rollout that is only printed. Its requirements are not checked: a human does that."""
         if not self.status.nodes.keys() >= {*rollout.nodes}:
             return Prediction()
         prediction = self.tasks(tasks_of(rollout))
@@ -129,7 +129,9 @@ class Gate:
         )
 
     def tasks(self, tasks: Iterable[Task], undoing: str = "") -> Prediction:
-        """Judges the next steps. Later ones may bring back a link or a replica, but not a member."""
+        """Judges the next steps of a rollout. Of the losses that remain after them, only that of a member
+        raises an objection: a lost link or replica may come back in a later step.
+        """
         prediction = self._simulate(lambda simulation: simulation.tasks(tasks), _FATAL, undoing)
         # A node that was alone before a repair is alone again after its undo.
         alone = () if undoing else sorted(prediction.isolated_nodes)
@@ -140,7 +142,7 @@ class Gate:
         return QuorumModel(self._access, self.status).stop(nodes, [COROSYNC])
 
     def predict_remainder(self, run: RolloutRun) -> Prediction:
-        """Predicts the rest of an interrupted run. No loss is refused yet: it must not stay half done."""
+        """Predicts the rest of an interrupted run. Losses raise no objection: the run must be completed."""
 
         def follow(simulation: Simulation) -> None:
             simulation.end_maintenance()
@@ -326,8 +328,9 @@ def state_objections(
 
 
 def why_not_idle(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
-    """Yields why Pacemaker is not idle. `nodes` may be stuck while joining, or not answer. A node without
-    quorum is skipped: it fences nobody, unless no-quorum-policy is ignore."""
+    """Yields why Pacemaker is not idle. It is no obstacle if one of `nodes` is stuck joining or does not
+    answer. A node without quorum is skipped, as it fences nobody, unless no-quorum-policy is ignore.
+    """
     excused = {status.uname(name) for name in nodes}
     for name in status.running(PACEMAKER):
         state = status.nodes[name].pacemaker

@@ -293,7 +293,7 @@ def why_unresolved(
     """Returns why a change has not helped, or nothing if its findings are gone and no error is new.
 
     Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
-    row, as something may undo the change at once, and not while the cluster is still `reacting`."""
+    row, as something may undo the change at once. A result while the cluster is `reacting` does not count."""
     preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
     prepared = {symptom.key for symptom in cures if symptom in preparations}
     before, deadline = _with_future_findings(before, prepared), time.monotonic() + limit
@@ -312,7 +312,7 @@ def added_errors(before: Report, after: Report) -> Iterable[str]:
 
 
 def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
-    # Counted, because another file may have and keep the same finding.
+    # Findings are counted, because an equal finding in another file may rightly remain.
     old, new = (
         Counter((reported.code, reported.finding.about) for reported in report.findings)
         for report in (before, after)

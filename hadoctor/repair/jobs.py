@@ -58,7 +58,7 @@ class Job(NamedTuple):
     cures: tuple[CuredSymptom, ...] = ()
     prediction: Prediction = Prediction()
     intent: str = ""
-    """If it ends something that a person may have set on purpose: who did that, and when."""
+    """A phrase on who set the state that the job ends, and when, if that may have been on purpose."""
 
     @property
     def key(self) -> object:
@@ -137,8 +137,9 @@ def repair_plan(
     gate: Gate,
     judge: Callable[[Rollout], Prediction],
 ) -> RepairPlan:
-    """Turns all plans into ordered jobs. `joint` was planned with the facts of all nodes, `plans` for
-    single nodes. `judge` passes a rollout, which needs all nodes, through the gate."""
+    """Turns all plans into ordered jobs. `joint` has the procedures for the whole cluster, and `plans` those
+    of single nodes. `judge` is the gate's check for a rollout, which needs access to all nodes.
+    """
     copies = [
         Job(copy.order.title, copy, copy.node) for file in proposals for copy in file.transfers
     ]

@@ -50,7 +50,7 @@ class Plan(NamedTuple):
     broken: tuple[str, ...] = ()
     """Planning functions that raised an exception: bugs in hadoctor."""
     intents: Mapping[tuple[str, tuple[Thing, ...]], str] = {}
-    """By the key of a symptom that a person may have caused on purpose: who did that, and when."""
+    """For each `CuredSymptom.key`, a phrase on who caused it and when; empty unless it may be on purpose."""
 
 
 def all_planners() -> Iterator[PlanRule]:
@@ -141,7 +141,8 @@ def with_ha_paused(procedure: Procedure) -> Procedure:
     return procedure._replace(lines=lines)
 
 
-# Settings that a person may have made on purpose. hadoctor ends them unasked only after a day.
+# An "intent" is a setting that a person may have made on purpose, such as a standby. hadoctor ends it without
+# asking only if it is a day old, and so counts as forgotten.
 
 
 def intent_of_finding(reported: Reported, facts: Facts) -> str:
@@ -274,6 +275,7 @@ def unchanged_since_failed_start(world: World, name: str) -> bool:
 
 
 def _is_unchanged(world: World, moment: float, aftermath: float) -> bool:
-    """Returns True unless a reboot or a change in CONFIG_FOLDERS since `moment` is certain: a failed
-    repair needs a reason to rerun."""
+    """Returns False only if the node has certainly rebooted, or changed in CONFIG_FOLDERS, since `moment`. In
+    doubt it returns True, so that a failed repair is not repeated without a reason.
+    """
     return world.on_node(changed_since, CONFIG_FOLDERS, moment, aftermath) is not True

@@ -260,7 +260,7 @@ class QuorumModel:
         new, old = self._loaded[name], self._loaded.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
-            # `name` has quorum without `other`, and keeps its settings: a restart would not join them.
+            # If `name` had quorum apart from `other` and its settings stay, a restart does not unite them.
             if not were_together and self.before[name].quorate and self._runs_with(name, new):
                 return False
             old = self._running_conf(other, new)

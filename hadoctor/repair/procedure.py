@@ -148,7 +148,9 @@ class Script(NamedTuple):
     """None if hadoctor must not carry it out."""
 
     def if_checked(self) -> Script:
-        """Returns the script for a condition that a human must check, but hadoctor can check itself."""
+        """Returns the script without `$`, as a human must check a condition first. The rollout stays, because
+        hadoctor can check that condition itself.
+        """
         return self._replace(lines=tuple(unprompted(self.lines)))
 
     def if_decided(self) -> Script:

@@ -43,7 +43,7 @@ CALL_LIMIT = 60.0
 
 
 class NodeSession:
-    """Holds a node's journal lock. Raises RefusedError if another run has it, and LostError."""
+    """Holds a node's journal lock. Raises RefusedError if another run has it, LostError if unreachable."""
 
     def __init__(self, route: SshRoute) -> None:
         self.connection = connect(route, AGENT)

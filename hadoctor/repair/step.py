@@ -224,7 +224,7 @@ Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
 _NOTHING_TO_UNDO = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
 """Commands that leave nothing to undo: one only waits, the other clears an old error in systemd."""
 _CLEANUP = "--cleanup"
-"""The option that clears failures for good: an undo stored by older releases only removes a CIB mark."""
+"""Commands with this option clear failures for good, even if an older hadoctor stored an undo for them."""
 
 
 class Reversibility(NamedTuple):

@@ -82,7 +82,7 @@ def cluster_procedures(
     findings: Sequence[Reported],
     selected: Collection[str],
 ) -> list[Procedure]:
-    """Returns procedures that have only rollouts, in the order in which they run.
+    """Returns procedures with a rollout but no lines for a human, in the order in which they run.
 
     `transfers` were made or are planned. `findings` are those of the whole cluster, except those that a
     harmless repair removes first. `selected` are the codes that the user wants repaired."""

@@ -64,7 +64,7 @@ def clear_moves(context: Context, state: ClusterState, cluster: ClusterContext) 
 def end_forgotten_pauses(
     context: Context, state: ClusterState, cluster: ClusterContext, changes: Changes | Unknown
 ) -> Repairs:
-    """Ends forgotten maintenance, standby and stops, but never with --yes alone."""
+    """Ends forgotten maintenance, standby and stops. These count as disruptive, so --yes is not enough."""
     for cure in context.with_code(*PAUSE_CODES):
         yield from plan_fix(
             context, cure, state, cluster, least_disruption(cure, changes), INTENTIONAL
@@ -252,7 +252,7 @@ _TITLES = {"standby": "end the standby of '{}'", "maintenance": "end the mainten
 def end_transient_pauses(
     context: Context, state: ClusterState, cluster: ClusterContext, changes: Changes | Unknown
 ) -> Repairs:
-    """Ends a transient standby or maintenance, never with --yes alone: somebody may be at work there."""
+    """Ends a transient standby or maintenance. --yes is not enough, as somebody may be at work there."""
     paused = context.with_data(TransientNodeState)
     cib = live_cib(context.world) if paused else Unknown("")
     if isinstance(cib, Unknown):
@@ -305,8 +305,9 @@ def _objection(context: Context, reported: Reported, expected: CibPrediction) ->
 
 
 def _unset(context: Context, before: bytes, after: bytes, node: str, name: str) -> Iterator[Step]:
-    """Yields steps that delete a transient attribute. If pacemaker-attrd knows it, it must delete it itself,
-    or it would restore it. One that crmsh wrote directly to the CIB is unknown there, and gets a patch."""
+    """Yields steps that delete a transient attribute: through pacemaker-attrd if that daemon knows it, as it
+    would restore the value otherwise, and with a patch if crmsh wrote it directly to the CIB.
+    """
     words = ("--node", node, "--name", name)
     query = context.world.run("attrd_updater", "--query", *words)
     value = None if isinstance(query, Unknown) else re.search(r'value="([^"]*)"', query.out)
@@ -319,7 +320,7 @@ def _unset(context: Context, before: bytes, after: bytes, node: str, name: str) 
 
 
 _CLEANUP = ("crm_resource", "--cleanup", "--force")
-"""With --force only the resource itself, without it the whole group or clone."""
+"""--force limits the cleanup to the named resource; otherwise it covers the whole group or clone."""
 OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED = 2, 4, 5, 6
 HARD_ERRORS = (OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED)
 """Exit codes of an agent whose cause somebody must fix first. If the probe after a cleanup gives 2 or 5,

@@ -34,7 +34,7 @@ _KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 _SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 _NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), harmless=True)
-"""Forbids steps until chronyd restarts, before its sources answer. The undo command does nothing."""
+"""Forbids clock jumps until chronyd restarts; runs before any time source answers. Its undo is a no-op."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 

@@ -137,7 +137,7 @@ def _proxmox_lines(cluster: ClusterContext, change: ConfChange) -> Iterator[str]
     )
 
 
-# If all nodes are members, they run with one configuration. A file that differs by mistake is corrected.
+# Correcting a corosync.conf that differs by mistake from the configuration that all members run with.
 
 CONF_CODES = ("COR", "TOT", "NET", "QUO", "SEC")
 DRIFT = "RUN003"

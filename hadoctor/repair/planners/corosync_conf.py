@@ -137,8 +137,9 @@ def _section(corosync: Corosync, at: Span) -> Iterator[str]:
 
 
 def _choice_parts(cluster: ClusterContext, change: ConfChange, *, doubted: bool) -> Iterator[Part]:
-    """Yields the steps for both cases: the file is wrong, or right. A file with a warning (`doubted`)
-    counts as wrong. Any other is right if all nodes have it, which the rollout requires."""
+    """Yields the steps for both cases: the file is wrong, or it is right. hadoctor itself restores a file
+    with a warning (`doubted`) from another node, and activates any other, provided that all nodes have it.
+    """
     if cluster.proxmox:
         yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf, CONF)
         yield "If they are the same, reload it: corosync-cfgtool -R"
@@ -238,7 +239,7 @@ def _copy_parts(context: Context, cluster: ClusterContext) -> Iterator[Part]:
 
 
 def file_findings(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
-    """Returns the findings that depend only on the text. A new file may not fix the others."""
+    """Returns the findings that follow from the file's text alone. An edit may not fix the others."""
     source = conf.source
     in_file = [item for item in context.findings if item.finding.at.source.name == source.name]
     in_file = [item for item in in_file if item.severity >= least]

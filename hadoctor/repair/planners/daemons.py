@@ -61,7 +61,7 @@ _ISOLATING = ("QUO004", "PCM010")
 _PEER_CODES = ("RUN002", "RUN004")
 """Findings that some nodes are not members, according to a running corosync."""
 _IGNORED_CODES = ("QUO005",)
-"""A design error that the start does not make worse."""
+"""These findings do not block a start: they are design errors that the start does not make worse."""
 _STARTABLE_CODES = ("RUN017", "RUN018", "RUN021")
 """Findings about daemons that can simply be started, unlike qdevice without certificates (RUN022)."""
 _DOWN_CODES = (*_STARTABLE_CODES, "RUN020", "RUN022")
@@ -197,7 +197,7 @@ def _repeated_failure(world: World, units: list[Service]) -> str:
             return f"{unit.name} {unit.blockage}"
         if unit.gave_up:
             return "Pacemaker stays down on purpose after a fatal error"
-        # Without a drop-in it may be tried again: other causes, such as a busy port, end without any edit.
+        # A failed unit without drop-ins is tried again: its cause, such as a busy port, may be gone.
         drop_ins = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
         if drop_ins and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
             return f"{unit.name} failed to start with {', '.join(drop_ins)}, and no setting has changed since"
@@ -280,7 +280,7 @@ def resume_daemons(context: Context, stack: Stack, cluster: ClusterContext) -> R
 def reset_votes(
     context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: ClusterContext
 ) -> Repairs:
-    """Resets the expected votes if all nodes are members and have the same file, and so nodelist."""
+    """Resets the expected votes if all nodes are members and have the same corosync.conf."""
     if cluster.complete and conf.source.name == CONF:
         expect, text = ("corosync-quorumtool", "-e"), conf.source.data
         yield context.procedure(

@@ -310,7 +310,7 @@ _EDIT_STORED_CIB = ("env", "CIB_file=/var/lib/pacemaker/cib/cib.xml", "crm_attri
 
 @repairs("RUN011")
 def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext) -> Repairs:
-    """Initializes blank disks. Nothing identifies them, and a wrong name would erase another disk."""
+    """Plans to initialize blank SBD disks. A human must confirm them: a wrong path would erase other data."""
     blank = [disk for disk in disks.disks if disk.blank]
     cures = tuple(cure for cure in context.findings if cure.finding.data in blank)
     if not cures:
@@ -339,7 +339,7 @@ def sbd_create(paths: Sequence[str], watchdog: int, msgwait: int) -> Argv:
 @repairs("FEN006")
 def decide_on_sbd(context: Context, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Plans for a watchdog timeout without SBD: Pacemaker then stops on all nodes, and its tools fail."""
-    # A timeout that is only too short has an edit as its fix.
+    # Skip findings whose fix edits the CIB: there the timeout is only too short (see `raise_properties`).
     cures = tuple(
         cure for cure in context.findings if not (cure.finding.fix and cure.finding.fix.edits)
     )
@@ -375,7 +375,8 @@ def in_stored_cib(cluster: ClusterContext, *changes: SetProperty) -> Iterator[Ac
     yield Start(cluster.nodes, cluster.units)
 
 
-# These planners only raise timeouts, and first the waits that depend on them, so each step is safe.
+# These planners only raise SBD's timeouts. They first raise the timeouts with which Pacemaker and systemd
+# wait for SBD, so the cluster is safe after each step.
 
 _WATCHDOG = "SBD_WATCHDOG_TIMEOUT"
 _MARGIN = 20
@@ -429,7 +430,7 @@ def correct_headers(
 
 
 def _per_device(pacemaker: Pacemaker, msgwait: int, cluster: ClusterContext) -> Iterator[str]:
-    """Yields lines that raise a device's own timeout. No property does that, and a rollout must not."""
+    """Yields lines for a human to raise a fence device's own timeout, which a rollout may not change."""
     needed = -(-6 * msgwait // 5)  # a fifth more, rounded up
     for device in fence_devices(pacemaker):
         name, millis, _, on_device = effective_timeout(pacemaker, device)

@@ -365,7 +365,7 @@ def rule_procedure(
     flows: tuple[PeerFlow, ...],
     cured: Collection[FirewallObstacle],
 ) -> Procedure:
-    """Returns a procedure for a rule that hadoctor cannot override. Other repairs remove `cured`."""
+    """Returns a procedure for a rule that hadoctor cannot override. `cured` are obstacles with a repair."""
     return context.procedure(
         title,
         why,

@@ -193,7 +193,7 @@ def get_certificates(context: Context, corosync: Corosync, cluster: ClusterConte
 
 
 def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
-    """Yields how to get the certificates, which all nodes share. Creating them stops if a node has some."""
+    """Yields instructions to copy the quorum device's certificates from another node, or to create them."""
     host, label = (corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name"))
     if cluster.proxmox:
         yield "Proxmox VE creates them when it sets up the quorum device. All nodes must be online:"

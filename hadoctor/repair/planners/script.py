@@ -1,7 +1,7 @@
 """Turns actions into a rollout, and into the lines with which a human does the same.
 
-New files get a line of their own, which only creates them next to the old ones. The line with the
-changes fails without them: so it is safe to run both, even if the first one fails.
+A change of files is printed as two shell lines. The first only creates the new files next to the old ones.
+The second makes the changes and fails without these files, so it is safe to run even if the first has failed.
 """
 
 from __future__ import annotations
@@ -231,7 +231,7 @@ class ShellWriter(NamedTuple):
     """Whether pcs reaches the other nodes, instead of ssh."""
 
     def choose_transport(self, actions: Sequence[Action]) -> ShellWriter:
-        """Uses pcs only if it can do every step on other nodes: a line that needs both pcsd and ssh
+        """Chooses pcs over ssh only if pcs can do every remote step: a line that needs both pcsd and ssh
         could stop halfway. crmsh is never used, as it skips a node that does not answer a ping."""
         cluster, steps = self.cluster, list(flatten(actions))
         remote_steps = [step for step in steps if _is_remote(step, cluster.local)]
@@ -446,7 +446,7 @@ def _wait(condition: Command, goal: str) -> Command:
     return sh("(SECONDS=0; until {}; do {}; sleep 1; done)", condition, late)
 
 
-# Commands that reach other nodes. Behind ssh, a second shell reads the command again.
+# Commands that reach other nodes. The remote shell parses such a command again, so it is quoted twice.
 
 LOOP_NODE = sh("$node")
 _EMPTY = sh("")

@@ -62,7 +62,7 @@ class ClusterContext(NamedTuple):
 
     @property
     def conf_hint(self) -> str:
-        """Returns the path to edit for a message, with what else the edit needs."""
+        """Returns a phrase for messages: the path of the file to edit, and what else the edit needs."""
         also = " (and increase its config_version)" if self.proxmox else " on all nodes"
         return f"{self.conf}{also}"
 

@@ -47,14 +47,16 @@ class Expect(NamedTuple):
 
 
 class TextEdit(NamedTuple):
-    """New text for a file that must have the text `before` (None: be missing). Equal texts only compare."""
+    """Replaces a file's text `before` (None if the file must be missing) with `after`. If the two are equal,
+    the file is only compared with them.
+    """
 
     before: bytes | None
     after: bytes
 
 
 class PeerCopy(NamedTuple):
-    """The file from the first of these nodes that runs corosync and has another version. One must exist."""
+    """The file of the first source node that runs corosync and whose copy differs. There must be one."""
 
     sources: tuple[str, ...]
 
@@ -394,7 +396,7 @@ class RolloutRun(NamedTuple):
 
     @property
     def order(self) -> bytes:
-        """Returns the part of the record that never changes."""
+        """Returns what the run was ordered to do, encoded: the part of the record that never changes."""
         return encode([self.title, self.rollout, self.properties])
 
 
@@ -428,8 +430,9 @@ def read_record(identity: str, data: bytes) -> RolloutRun:
 def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[RolloutRun]:
     """Yields the runs in `stored` (records by node and ID), oldest first.
 
-    Nodes are not trusted, so a run only counts if all its nodes have the same `order`. A single node can
-    misreport the progress, but cannot make the others do anything that they have not stored."""
+    Nodes are not trusted, so a run only counts if all its nodes have stored the same rollout. A single node
+    can misreport the progress, but cannot make the others do anything that they have not stored.
+    """
     names = {name for records in stored.values() for name in records if re.fullmatch(RUN_ID, name)}
     for identity in sorted(names):
         copies: dict[str, RolloutRun] = {}

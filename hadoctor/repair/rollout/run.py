@@ -1,7 +1,8 @@
 """Carries out a rollout, resumes it, or undoes it.
 
-At the first error, a run rolls back. If a node is lost, it cannot: then it restarts what it has stopped, as
-far as that fences nobody, and stays open."""
+At the first error, a run rolls back. If a node is lost, that is impossible: the run then restarts what it has
+stopped, as far as that fences nobody, and stays unfinished, to be resumed or undone later.
+"""
 
 from __future__ import annotations
 
@@ -245,7 +246,7 @@ class TaskRunner:
         return self.run.state is not RunState.RUNNING
 
     def save(self, *, needed: bool = False, **changes: Any) -> None:
-        """Stores the record. Unless it is `needed`, a full disk or lost node must not stop a rollback."""
+        """Stores the record on all nodes. A rollback or clean-up ignores a failure, unless `needed`."""
         run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
         try:
             self.sessions.ask_all(run.rollout.nodes, "save", run.identity, encode_record(run))
@@ -289,7 +290,9 @@ class TaskRunner:
         self.notify(message)
 
     def _prepare(self, task: Task) -> None:
-        """Stages a task's files before anything stops. Checks only the first: later checks may need it."""
+        """Puts a task's new files on the nodes before anything stops. Only the first is checked now, as the
+        check of a later file may need the first one installed.
+        """
         for position, file in enumerate(
             sub for sub in all_tasks([task]) if isinstance(sub.action, Install)
         ):

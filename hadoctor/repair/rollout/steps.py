@@ -50,7 +50,7 @@ from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES_PATH
 WAIT_TIMEOUT = 90.0
 """Seconds to wait for a condition while the cluster does nothing."""
 ATTRIBUTE_TIMEOUT = 45.0
-"""Seconds for agents to set their attributes again; longer than the usual delay of ping's."""
+"""Seconds for resource agents to set their node attributes again; more than the ping agent usually takes."""
 Obstacles = Callable[[ClusterStatus], Iterable[str]]
 
 
