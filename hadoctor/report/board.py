@@ -97,11 +97,11 @@ class Detail(NamedTuple):
     causes: int | None = None
     """The maximum number of causes that are listed. The others are counted."""
     standing: int | None = None
-    """The maximum number of those that are no current problem, if there is one."""
+    """While the cluster has a current problem, the maximum number of less urgent causes that are listed."""
     short: bool = False
     """Whether only the first cause is shown in full."""
     terse: bool = False
-    """Whether the other causes do without their fixes too."""
+    """Whether the causes after the first are cut down further, to one line each without their fixes."""
     verbose: bool = False
 
 
@@ -159,10 +159,11 @@ def document(report: Report, node_info: BoardInfo, verbose: bool, columns: int =
 def fit_screen(
     report: Report, render: Callable[[Detail], Lines], ending: Lines, columns: int, *, verbose: bool
 ) -> Lines:
-    """Yields a report with the most detail that fits on a screen, below a line on what the cluster is doing.
+    """Yields a headline on what the cluster is doing, and the report with the most detail that fits a screen.
 
-    If it is longer even with the least detail and without empty lines, or with `verbose`, that line and the
-    `ending` follow, which repeats what has scrolled away."""
+    If the report is too long even with the least detail and without empty lines, its start scrolls away. So
+    the headline is then repeated at the end, followed by `ending`, which restates the main cause.
+    """
     doing = printable(report.account.headline)
     headline: list[list[Piece]] = [[HANG, ("warning", doing)]] if doing else []
     for detail in [Detail(verbose=True)] if verbose else SCREEN_DETAILS:
@@ -358,13 +359,13 @@ def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]
 
 
 def why_broken(report: Report, name: str) -> str:
-    """Returns what breaks an invariant of a layer, or an empty string."""
+    """Returns how a layer fails its health check (`Report.health`), or an empty string."""
     seen = report.health.of_layer(name) if report.health else None
     return seen.text if seen and seen.status is Status.BROKEN else ""
 
 
 def broken_sign(report: Report) -> Piece:
-    """Returns the sign of a layer with a broken invariant but no finding. Either the cause is in another
+    """Returns the sign of a layer that fails its health check but has no finding. The cause is in another
     layer, or the user ignores its rule."""
     has_cause = any(is_current_problem(cause.findings) for cause in report.causes)
     return AFFECTED if has_cause else BOARD_SIGNS[Severity.WARNING]

@@ -172,7 +172,7 @@ def _cases(report: Report) -> Iterator[_TestCase]:
         name = f"{reported.code} {reported.name}, line {line}, column {column}"
         seen[path, name] += 1
         name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
-        # The findings that count come first, and fail. The uncounted ones appear as skipped tests.
+        # The findings that affect the exit code come first, and fail. The others appear as skipped tests.
         if number < len(report.findings):
             yield _TestCase(path, name, "failure", reported.finding.message, reported)
         else:

@@ -46,9 +46,9 @@ MAX_EDIT_BYTES = 65536
 FIX_OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
 """The option that applies each kind of fix. Guided fixes have none."""
 PATH_KINDS = (ThingKind.NODE, ThingKind.LINK, ThingKind.PORT, ThingKind.ADDRESS)
-"""The things by which the network paths between nodes differ."""
+"""The kinds of `Thing` that tell one network path between nodes from another."""
 LIVE_CIB = "cibadmin --query"
-"""The end of the name of a running cluster's CIB."""
+"""The suffix of `Source.name` for a CIB that was read from a running cluster."""
 
 
 def full_entry_lines(

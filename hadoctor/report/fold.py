@@ -366,7 +366,7 @@ def omit_upgrade_findings(
     findings: Sequence[Reported], targets: Targets
 ) -> tuple[tuple[Reported, ...], str]:
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
-    if any. This is used for files whose findings do not count."""
+    if any. This is for files that do not affect the exit code."""
     flagged = mark_upgrades(findings, targets, min_findings=1)
     upgrades = [
         reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO

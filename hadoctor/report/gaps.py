@@ -82,7 +82,8 @@ def format_reason(why: Unknown) -> str:
     return printable(describe_reason(why))
 
 
-# Findings that are shown but do not count towards the result.
+# "Uncounted" findings are shown, but do not affect the exit code. They are in files such as documents and
+# scripts that a search of a folder found; `--count` makes them count.
 
 
 def uncounted_message(reported: Reported) -> str:

@@ -99,7 +99,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         yield from full_cause_lines(causes, options.columns, Detail(verbose=options.verbose))
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
-    # `tuple` leaves the findings as they are.
+    # Repeats in other files are merged only after a search of a folder; `tuple` merges nothing.
     merge = merge_across_files if report.searched and not options.full else tuple
     counted_entries = merge(shown)
     counted_in_full = (
@@ -113,7 +113,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
     )
     merged_uncounted = merge(visible_uncounted)
-    # Without --full, findings that do not count are only shown in full if there are no others.
+    # "Uncounted" findings do not affect the exit code (see gaps.py). Without --full, they are only shown in
+    # full if there are no others.
     uncounted_in_full = (
         len(visible_uncounted)
         if options.full

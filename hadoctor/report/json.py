@@ -189,8 +189,9 @@ def _baseline_field(report: Report) -> dict[str, Any]:
 
 
 def _uncounted_field(report: Report) -> dict[str, Any]:
-    """Returns the `uncounted` field. These findings are kept separate, as programs decide by `findings` and
-    `summary`."""
+    """Returns the `uncounted` field. These findings do not affect the exit code, so they are kept out of
+    `findings` and `summary`, on which programs base their decisions.
+    """
     if report.uncounted is None:
         return {}
     inputs = [{"path": item.path, "kind": item.kind} for item in report.uncounted.inputs]
@@ -204,7 +205,7 @@ def _unread_field(report: Report) -> dict[str, Any]:
 
 
 def _unseen_field(report: Report) -> dict[str, Any]:
-    """Returns the `unseen` field, if state is unknown that is needed to call a node healthy."""
+    """Returns the `unseen` field, if a node cannot be called healthy because part of its state is unknown."""
     if not report.unseen:
         return {}
     unseen = [

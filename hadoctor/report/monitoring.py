@@ -91,6 +91,7 @@ def render_prometheus(report: Report, stream: TextIO) -> None:
     gauge("findings", "Findings by severity.", by_severity)
     gauge("rule_findings", "Findings by rule.", by_rule)
     if report.uncounted:
+        # Findings that do not affect the exit code, such as those in documents or scripts in a folder.
         number = len(report.uncounted.findings)
         gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
     if report.causes:

@@ -87,7 +87,7 @@ def plan_document(plan: Plan) -> Lines:
 
 
 def describe_disruption(disruption: Disruption) -> str:
-    """Returns the words for a level. It is an upper limit: a change of what somebody may have set on
+    """Returns a phrase for a disruption. The level is an upper limit: changing what may have been set on
     purpose has the level RESTART even if nothing restarts."""
     limit = "at most a " if Disruption.NONE < disruption < Disruption.FENCE_RISK else ""
     return f"disruption: {limit}{disruption.word}"

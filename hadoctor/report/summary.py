@@ -42,10 +42,11 @@ def summary(
 ) -> Iterator[list[Piece]]:
     """Yields the summary.
 
-    `shown` and `uncounted` are the displayed findings that count and that do not count. `hidden` is the
-    number of info findings that are not in `shown`. `listed` says whether some findings got only one line,
-    and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
-    `uncounted`."""
+    `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
+    the number of info findings that are not in `shown`. `listed` says whether some findings got only one
+    line, and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
+    `uncounted`.
+    """
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:

@@ -58,7 +58,7 @@ def _fit_to_width(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[P
 
 def page_width() -> int:
     """Returns the width for a report that is read in a pager or a ticket; 0 means no limit."""
-    # The cut keeps an absurdly long number away from `int`.
+    # Only nine characters are read, as `int` rejects a number with thousands of digits.
     setting = os.environ.get("HADOCTOR_WIDTH", "")[:9]
     return int(setting) if setting.isascii() and setting.isdecimal() else PAGE_WIDTH
 

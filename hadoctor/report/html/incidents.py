@@ -355,8 +355,8 @@ def _outage_bars(incident: Incident) -> Iterator[Bar]:
         for outage, until in zip(
             outages, [*(later.earliest for later in outages[1:]), None], strict=True
         ):
-            # If the logs leave the start open by a second or more, the certain part is drawn over the
-            # possible one.
+            # If the start of the outage is uncertain by a second or more, the bar for the certain downtime is
+            # drawn over a longer one for the possible downtime.
             unsure, label = outage.latest - outage.earliest >= 1, words.format_downtime(outage)
             if unsure:
                 yield Bar(lane, outage.earliest, outage.end, "maybe", label)
