@@ -332,8 +332,8 @@ def plan_steps(
     """Yields the steps that put the edits into effect, in order."""
     old, needs = before.file, combined_needs(changes)
     pairs = match_nodes(old, new)
-    # `staying` has the members that stay as the new file lists them; `remaining`, below, as the old one
-    # does.
+    # `staying` and `remaining` (below) are both the members that stay in the cluster: `staying` has their
+    # entries in the new file, and `remaining` those in the old one.
     staying = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
     effective = [edit for edit in changes if edit.required_action]

@@ -112,8 +112,9 @@ class PacemakerPrediction(NamedTuple):
     verdict: Verdict | None = None
     """Whether the cluster survives the loss of each node afterwards."""
     losses_survived_before: frozenset[str] | None = None
-    """The nodes whose loss the cluster survived before the change; None if it survives every loss
-    afterwards."""
+    """The nodes whose loss the cluster survived before the change. None if that was not simulated, because
+    the cluster survives every loss afterwards.
+    """
 
     @property
     def actions(self) -> tuple[PredictedAction, ...]:

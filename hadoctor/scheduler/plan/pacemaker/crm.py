@@ -86,9 +86,11 @@ def is_read_only_crm(words: Sequence[str]) -> bool:
 class CrmInterpreter:
     """One run of the crm shell.
 
-    `force` is the shell's option `--force`. `loads` has the ids in a file for `load update`, which may
-    replace existing objects; it is empty for any other input. `at_top` says that the commands are the
-    arguments of `crm`. There, `node NAME` is a command of the level `node`, and does not define a node."""
+    `force` is the shell's option `--force`. If the input is a file for `load update`, `loads` has the ids
+    that it defines, which may replace existing objects; otherwise `loads` is empty. `at_top` says that the
+    commands are the arguments of `crm`. There, `node NAME` is a command of the level `node`, and does not
+    define a node.
+    """
 
     def __init__(
         self,

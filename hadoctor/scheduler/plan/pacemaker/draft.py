@@ -82,7 +82,7 @@ class ConfigurationDraft:
         old, new = self.simulation.pacemaker.configuration, with_unique_ids(self.cib.configuration)
         spans, self.edit_spans = self.edit_spans, {}
         before, after = config_objects(old), config_objects(new)
-        # The order of the resources decides between equal nodes, so a new order alone is a change too.
+        # The order of the resources affects their placement, so a new order alone is a change too.
         orders = {
             tuple(key for key in version if key.section == "resources")
             for version in (before, after)

@@ -511,7 +511,7 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
     missing = (tag for tag in SECTIONS if copy.first(tag) is None)
     copy.children += [Element(tag, copy.source, 0, 0) for tag in missing]
     if new.notation != CIB:
-        # The shells change objects in place, and the order of resources decides between equal nodes.
+        # The shells change objects in place, so the old order is kept: it affects where resources run.
         ranks = {id_: number for number, id_ in enumerate(old.resources)}
         next(copy.all("resources")).children.sort(
             key=lambda resource: ranks.get(resource.id, len(ranks))

@@ -64,8 +64,9 @@ class ScriptInterpreter:
         self.pcs, self.session = PcsInterpreter(draft, corosync=corosync), CrmInterpreter(draft)
         self._builds = builds
         self._branches: dict[int, int] = {}
-        """The branch that is followed for each `if` or `case`, both by number: the first that has a cluster
-        command."""
+        """Maps the number of each `if` or `case` to the number of the branch that is followed, which is its
+        first branch with a cluster command.
+        """
 
     def follow(self, commands: Commands) -> None:
         """Applies the commands in order, and commits the result."""
@@ -511,7 +512,8 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
 
     kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
     names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
-    # A damaged command does not have the effect that it was read with. `plan` reports it as rejected.
+    # Commands in a line with a shell error are left out, as they would not do what they seem to do. `plan`
+    # reports them as rejected.
     faults = () if blocks else script.faults(source, flow, all_steps)
     lines = {id(fault.calls): fault.calls for fault in faults}
     damaged = {id(call) for calls in lines.values() for call in calls}

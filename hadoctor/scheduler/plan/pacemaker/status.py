@@ -203,7 +203,7 @@ def _restart_parameters(resource: Resource) -> str:
     """Returns the parameters that cannot be reloaded, as the controller writes them to `op-force-restart`.
 
     The result is empty if the agent cannot reload."""
-    # `facts` is the metadata of the agent. A presumed copy of a known agent may have been changed.
+    # An agent that is only presumed to be a copy of a known one may have other parameters.
     agent = resource.agent_metadata
     if agent is None or agent.is_presumed_copy or resource.is_fencing:
         return ""

@@ -408,7 +408,7 @@ def _imitate_agents(
 MAX_TRIES = 100
 """The maximum number of sets of edits that are tried for one commit."""
 MAX_SINGLE_EDITS = 16
-"""Up to this many edits without an action are also tried one by one, as they may cancel each other."""
+"""If at most this many edits cause no action together, each is also tried alone: they may cancel out."""
 EditSet = frozenset[int]
 """A set of edits, by their numbers."""
 
