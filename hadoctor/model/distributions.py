@@ -10,7 +10,7 @@ from hadoctor.command import Command, sh
 # What differs between Linux distributions: paths, units, packages and tools.
 #
 # Probes and the install script try the entries of all distributions and take what the host has, so
-# they also work on derivatives. Advice uses only the one of the host: `find_distribution`.
+# they also work on derivatives. Advice uses only the host's own distribution: see `find_distribution`.
 #
 # The comment above an entry is its source. Spec files and units are those of OpenELA (Enterprise
 # Linux 8 and 9) and of openSUSE Factory.
@@ -99,7 +99,7 @@ YAST_UPDATE = Updater(
 DEBIAN = Distribution(
     name="Debian",
     ids=("debian",),
-    # Both are packaged; hadoctor's own choice.
+    # Debian packages both crmsh and pcs; preferring crm is hadoctor's own choice.
     shell="crm",
     # EnvironmentFile in corosync.service, pacemaker.service and sbd.service
     settings="/etc/default",
@@ -114,7 +114,7 @@ DEBIAN = Distribution(
     ),
     # the files of the package chrony
     chrony=Chrony("chrony", "/etc/chrony/chrony.conf", ("/etc/chrony/conf.d",)),
-    # nftables.service; the two plugins
+    # nftables.service; the two plugins of netfilter-persistent below
     boot_files=(
         BootFile("nft", "nftables", "/etc/nftables.conf", "nftables"),
         BootFile(

@@ -314,8 +314,8 @@ class _TableEvaluator:
         why = ""
         if target not in self._chains:
             why = f"there is no chain '{target}'"
-        # An entry of None marks a chain that is still being evaluated. `rule` is only a default that is not
-        # None.
+        # An entry of None marks a chain that is still being evaluated. The default for a missing entry can be
+        # anything but None, so `rule` is passed.
         elif self._known.get(target, rule) is None:
             why = f"the chains form a loop at '{target}'"
         elif depth >= _MAX_JUMP_DEPTH:

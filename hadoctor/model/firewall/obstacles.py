@@ -156,7 +156,7 @@ class ClosedPort(NamedTuple):
     by_number: bool
     """Whether that rule names the port."""
     open_to_peers: bool
-    """Whether a rule for all their traffic still lets the other nodes in."""
+    """Whether the other nodes can still connect, because a rule accepts all of their traffic."""
 
 
 _MAX_SOURCES = 200
@@ -172,8 +172,8 @@ def closed_port(
     """Returns the port if it is certainly closed for all clients. The first of `interfaces` is the one on
     which they are expected.
 
-    A port that is open to some sources was restricted on purpose. So besides a stranger, an address of each
-    range that any rule names tries to connect."""
+    A port that is open to some sources was restricted on purpose. So connections are simulated both from an
+    outside address and from one address of each range that any rule names."""
     stranger = parse("203.0.113.9" if address.family == 4 else "2001:db8:ffff::9")
     assert isinstance(stranger, Literal)
 

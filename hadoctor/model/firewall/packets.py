@@ -137,8 +137,9 @@ def reverse(packet: Packet) -> Packet:
 # those are never replies.
 # - udp sends everything from the port below the ring's, to the multicast address and to the peers.
 # - knet over sctp connects from any port to the port of the link.
-# - udpu and udp also send to themselves over the loopback interface: udpu all its messages, and both the
-# token while the node is alone. Without it, the node stays in that state. knet does not do this.
+# - udpu and udp also send to themselves over the loopback interface: udpu sends all its messages that way,
+# and both send the token that way while the node is alone. If these packets are blocked, the node stays
+# alone. knet does not send to itself.
 
 LOOPBACK = "lo"
 ITSELF = "itself"

@@ -1,4 +1,5 @@
-"""Reads the crm statements for resources, with their agents, attribute lists and operations."""
+"""Reads the statements for resources as the crm shell ("the shell") does, with their agents, attribute lists
+and operations."""
 
 from __future__ import annotations
 
