@@ -277,7 +277,7 @@ class Parser:
             self._take(_LOGICAL_LINE)
             return RawLine(match.lastgroup or "", match.start(), self.at)
         prompt = self._take(PROMPT) or (self.root and self._take(ROOT_PROMPT))
-        # Before other words, or with `>`, the text may be valid shell syntax.
+        # Only a prompt without `>` before pcs or crm is reported: any other may be valid shell syntax.
         if prompt and ">" not in prompt[0] and self._peek(re.compile(_CLUSTER_SHELL)):
             self.tolerated_errors.append(ToleratedError(ToleratedErrorKind.PROMPT, *prompt.span()))
         return None
@@ -396,7 +396,8 @@ class Parser:
                 # pcs's rules have parentheses, and guides do not always quote them.
                 match = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
                 assert match is not None
-                # After a sign, as in `@(a|b)`, it may be a pattern of bash.
+                # After one of these characters, as in `@(a|b)`, the parenthesis may begin an extended glob of
+                # bash.
                 if self.text[match.start() - 1] not in "@!?*+$":
                     self.tolerated_errors.append(
                         ToleratedError(ToleratedErrorKind.PARENTHESIS, *match.span())

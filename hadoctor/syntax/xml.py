@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from pyexpat import XMLParserType
 
 MAX_DEPTH = 257
-"""The maximum depth of libxml2 (without an option that Pacemaker does not set)."""
+"""The deepest nesting of elements that libxml2 accepts with Pacemaker's options."""
 MAX_ELEMENTS = 400_000
 MAX_ATTRIBUTES = 1_000_000
 """The maximum numbers of elements and attributes if `parse` gets no budget, as for the output of a program.

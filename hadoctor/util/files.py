@@ -218,8 +218,8 @@ def _content_exposure(folder: str) -> str:
 
 
 def _open_to_others(path: str, *, passing: bool) -> str:
-    """Returns why one file or folder is open to other users; empty if it is not. With `passing`, the path
-    only leads through it."""
+    """Returns why one file or folder is open to other users; empty if it is not. `passing` says that it is
+    only a step on the way to the path being checked."""
     status, user = os.lstat(path), os.geteuid()
     mode = status.st_mode
     if status.st_uid not in (0, user):

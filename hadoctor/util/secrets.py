@@ -15,11 +15,11 @@ from hashlib import shake_256
 _CERTAIN_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
 _NAME = _CERTAIN_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
-"""Such a parameter says where the secret is, or how it is used."""
+"""Matches the end of a name that only says where a secret is or how it is used, as in `passwd_script`."""
 _TYPO_CHECKED_NAMES = (
     b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
 )
-"""The names whose misspellings count as well."""
+"""The names of secrets that are also recognised if they are misspelt."""
 _TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _TYPO_CHECKED_NAMES.split()]
 """Each of these names, with the number of typos that is tolerated."""
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
@@ -184,7 +184,7 @@ def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
         matches = re.finditer(login % b"|".join(_ORACLE_CLIENTS), text)
         yield from (match.span(1) for match in matches)
     if b"assword: " in text:
-        # The cause of a failure stays: "wrong password: access denied", "Password: su: failure", and
+        # The cause of a failure is not masked: "wrong password: access denied", "Password: su: failure", and
         # MySQL's "(using password: YES)".
         cause = rb"[A-Za-z][a-z]*:? [A-Za-z][a-z]|(?:YES|NO)\b"
         labelled = rb"(?<![^ (\['\"])[Pp]assword: (?!%s)(%s)" % (cause, _SECRET_WORD)
@@ -523,7 +523,7 @@ def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
     """Yields the places of the arguments of the unknown programs that a text quotes.
 
     A command that the text does not announce is recognised by an option. Its end is unknown, so the words
-    that may belong to the sentence around it stay."""
+    that may belong to the sentence around it are not masked."""
     if not re.search(rb"[ \t]--?[A-Za-z]|[ =:(\"'`\[]/|Executing: |COMMAND=", text):
         return
     starts = re.compile(
@@ -551,7 +551,7 @@ def _command_words(text: bytes, at: int) -> Iterator[tuple[int, int]]:
 
 def unknown_argument_places(text: bytes, words: list[tuple[int, int]]) -> list[tuple[int, int]]:
     """Returns the places of the arguments of a command, unless its program is understood. `words` are the
-    places of all its words. Paths stay, as they often are the cause of a failure."""
+    places of all its words. Paths are not masked, as they often are the cause of a failure."""
     if not words:
         return []
     understood = re.compile(_CLUSTER_COMMAND).search(text, words[0][0], words[-1][1])

@@ -32,7 +32,7 @@ def _role_colocations(
             (pair.leader, pair.follower, pair.as_follower.role),
         ):
             if clone.promotable and role:
-                # To avoid the promoted instance counts as a colocation with the unpromoted role.
+                # A negative colocation with the promoted role counts as one with the unpromoted role.
                 role_name = "unpromoted" if pair.score < 0 and is_promoted(role) else role.lower()
                 tied.add(
                     (

@@ -140,7 +140,7 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
 
 
 def _is_unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
-    """Returns whether the resource starts neither after the promotion nor, on purpose, before it."""
+    """Returns whether no order puts the start of the resource after or before the promotion of the clone."""
     graph = pacemaker.cached(ConstraintGraphs).all_orders
     # In the graph, `promote.` is the end of a promotion and `start>` is the beginning of a start.
     promotion = [(part.id, "promote.") for part in clone.walk()]

@@ -167,8 +167,8 @@ def _conflict_finding(
 ) -> Finding:
     """Returns the finding for two resources that `ban` keeps apart and `other` keeps together.
 
-    `other` is None if a group keeps them together. `never_runs` says that the dependent resource is the
-    same in both, so that it cannot run."""
+    `other` is None if a group keeps them together. `never_runs` says that `dependent` must both follow and
+    avoid `primary`, so that it cannot run."""
     if never_runs:
         why = f"'{dependent.name}' never runs"
     else:

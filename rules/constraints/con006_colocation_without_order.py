@@ -6,8 +6,9 @@ A file system is colocated with its disk but not ordered after it, or vice versa
 
 A colocation defines where, an order defines when; neither implies the other. Without an order, the file
 system is mounted before DRBD is promoted or the volume group is active. The start fails, and often bans the
-node. With only an order, both may run on different nodes. This rule checks pairs that need each other: DRBD
-and volumes below, file systems on `/dev/...`, volumes and virtual machines above.
+node. With only an order, both may run on different nodes. This rule checks only pairs in which one resource
+provides a disk (DRBD or a volume) and the other uses it (a file system on `/dev/...`, a volume or a virtual
+machine).
 
 ## When to ignore it
 
@@ -61,7 +62,7 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.is_complete:
         return
     # In both loops, `upper` is the resource that may need a disk, and `lower` the one that may provide it.
-    # The searches in the graphs return None if they take too long, which is not reported.
+    # A search in the graphs returns None if it takes too long; the pair then gets no finding.
     stack, graphs = StorageStack(pacemaker), pacemaker.cached(ConstraintGraphs)
     checked: set[tuple[str, str]] = set()
     for colocation in pacemaker.colocations:

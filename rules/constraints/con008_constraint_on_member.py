@@ -4,10 +4,11 @@ A constraint names a member of a clone, bundle or group.
 
 ## Why
 
-The scheduler looks for a resource of that name. It finds none until a copy has run, and ignores the
-constraint ("is not a valid resource or tag") just when the cluster starts and order matters. Later, with a
-copy in its history, the same constraint applies to the clone. A colocation should name the whole group. If a
-resource is tied to one member, it moves or stops only with that member, and the later members with it.
+The scheduler looks for a resource of that name. It finds none until an instance of the clone has run, and
+ignores the constraint ("is not a valid resource or tag") just when the cluster starts and order matters.
+Later, once its history has an instance, the same constraint applies to the clone. A colocation should name
+the whole group. If a resource is tied to one member, it moves or stops only with that member, and the later
+members with it.
 
 ## When to ignore it
 

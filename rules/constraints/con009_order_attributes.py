@@ -102,8 +102,8 @@ def _score_finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
 
 
 def _written_score(order: Order) -> tuple[str | None, Span | None]:
-    """Returns the score of an order and its span, or None twice. In crm syntax the parser has turned the
-    score into a kind."""
+    """Returns the score of an order and its span, or (None, None) if it has no score. In crm syntax the
+    parser has turned the score into a kind."""
     element = order.element
     if element.get("kind") is None and order.score is not None:
         return order.score_text, element.place("score")

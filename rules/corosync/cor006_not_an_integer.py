@@ -106,7 +106,7 @@ def _number_fix(fault: CmapFault) -> Fix | None:
 
 def _is_in_range(number: str, fault: CmapFault) -> bool:
     bounds = fault.option.kind.bounds if fault.option else None
-    # The cut keeps a huge text from `int`. The largest 64-bit number has 20 digits.
+    # Only 20 digits are converted, as `int` rejects a huge text. No 64-bit number has more.
     return bounds is not None and bounds[0] <= int(number[:20]) <= bounds[1]
 
 

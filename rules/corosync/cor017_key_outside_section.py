@@ -70,7 +70,8 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
             continue  # COR038 reports illegal keys.
         key = pair.key
         dotted_option = option_of_dotted_key(corosync.schema, key)
-        # corosync reads a dotted key such as `totem.cluster_name`, unless it is a number, which has bounds.
+        # corosync reads a dotted key such as `totem.cluster_name`, unless its value is a number. Only numeric
+        # options have `bounds`.
         if corosync.schema.option("", key) or (dotted_option and not dotted_option.kind.bounds):
             continue
         homes = [section for section in corosync.schema.sections_with_option(key) if section]

@@ -7,7 +7,7 @@ The transport is udp, but `cluster_name` is not set.
 udp derives its multicast address from the cluster name. Without the name, `mcastaddr` or `broadcast`, the
 daemon stops: `No multicast address specified`. In corosync 2, udp is the default transport.
 
-Two clusters with the same name are CLU016.
+CLU016 reports two clusters with the same name.
 
 ## When to ignore it
 

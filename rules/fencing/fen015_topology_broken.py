@@ -79,7 +79,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 severity=Severity.WARNING if meant else Severity.INFO,
             )
         index = level.get("index") or ""
-        # The cut keeps a huge text from `int`; nine digits are far above the maximum anyway.
+        # Only nine digits are converted, as `int` rejects a huge text. Nine are far above the maximum.
         if index.isascii() and index.isdigit() and int(index[:9]) > MAX_LEVEL:
             yield Finding(
                 f"fencing level {index} is above the maximum of {MAX_LEVEL}",

@@ -110,8 +110,8 @@ def cluster_port_blocked(
     for obstacle in obstacles(rules, corosync, host):
         at = obstacle_evidence(obstacle, rules)
         if obstacle.passage is Passage.UNKNOWN:
-            # The rule cannot be evaluated. It is reported only if the cluster has an outage that it could
-            # explain.
+            # hadoctor cannot tell what the firewall rule does with these packets. The rule is reported only
+            # if the cluster has an outage that it could explain.
             outage = (
                 ""
                 if isinstance(running, Unknown)

@@ -46,8 +46,8 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN043", severity=Severity.ERROR)
 def board_without_node(pacemaker: Pacemaker) -> Findings:
-    # A board (such as IPMI) controls one machine. With these checks, the fencer does not limit it to one
-    # node.
+    # A board (such as IPMI) controls one machine. If pcmk_host_check is `status` or `none`, the fencer does
+    # not limit the board to one node.
     boards = [
         device
         for device in fence_devices(pacemaker)

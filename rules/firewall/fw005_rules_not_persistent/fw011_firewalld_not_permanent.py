@@ -5,8 +5,8 @@ A setting of firewalld for the cluster is active but not permanent, or permanent
 ## Why
 
 `firewall-cmd` changes only the active rules, and they are lost when firewalld reloads or restarts. With `--permanent` it
-changes only the stored rules, and they take effect then. So the cluster works until someone reloads the firewall, or
-doesn't work until then.
+changes only the stored rules, which take effect at the next reload or restart. So the cluster works until
+someone reloads the firewall, or doesn't work until then.
 
 Only settings for the cluster are compared.
 
