@@ -2,9 +2,14 @@
 
 import pytest
 
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.facts.node.applications import Need, NeedKind, StartObstacle, Takeovers
 from hadoctor.facts.node.cluster import INFINITY, FailCount, Failure
+from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
 from hadoctor.finding import Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.source import Source
+from hadoctor.target import DEFAULTS
 
 from .test_runtime import WEB, found, resources
 
@@ -40,3 +45,26 @@ def test_a_resource_whose_start_has_just_failed_does_not_count_as_running():
     (cause,) = (entry for entry in reported if entry.code == "RUN444")
     assert cause.finding.message == "'web' cannot start on a: /etc/web.env is missing"
     assert cause.severity is Severity.ERROR
+
+
+def test_a_banned_fence_device_names_the_node_once():
+    device = WEB._replace(agent="stonith:fence_apc", role="Stopped", nodes=())
+    failure, count = (
+        Failure("web", "start", "node2", 1, "error"),
+        FailCount("web", "node2", INFINITY),
+    )
+    reported = found(resources(device, failures=(failure,), fail_counts=(count,)))
+    (message,) = (entry.finding.message for entry in reported if entry.code == "RUN054")
+    assert message.count("node2") == 1
+
+
+def test_a_failed_fencing_names_the_port_of_the_node():
+    crm = b'primitive pdu stonith:fence_apc params pcmk_host_map="a:3;b:4"'
+    reported = found(
+        pacemaker_subject(Source("cib.crm", crm), "crm", DEFAULTS).facts.get(Pacemaker),
+        resources(WEB),
+        FenceDevices(("pdu",), (Coverage("b", ("pdu",)),)),
+        FenceHistory((FenceEvent("b", "reboot", "failed"),)),
+    )
+    (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN056")
+    assert "b is '4' on the device, as pcmk_host_map of 'pdu' says" in fix.title

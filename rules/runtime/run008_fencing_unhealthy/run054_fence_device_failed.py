@@ -37,15 +37,23 @@ Never.
 * the fencer of 2.1.5, with a device that fails
 """
 
+from functools import partial
+
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, stopped_resources
+from hadoctor.facts.node.cluster import ClusterState, stopped_resources, summarize_failure
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import TroubleKind, find_troubles, stopped_unfencing_device, unfenceable_nodes
+from .._trouble import (
+    TroubleKind,
+    describe_failure,
+    find_troubles,
+    stopped_unfencing_device,
+    unfenceable_nodes,
+)
 from . import with_agent_message
 
 FAILED_STATES = (
@@ -77,6 +85,7 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             if works
             else "it will probably fail when a node must be fenced",
             Severity.WARNING if works else None,
+            partial(describe_failure, named=banned) if banned else summarize_failure,
         )
         if lost := [name for name, device in unfenceable.items() if device == trouble.instances.id]:
             finding = finding._replace(

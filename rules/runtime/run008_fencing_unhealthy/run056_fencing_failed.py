@@ -42,6 +42,8 @@ from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.pacemaker.fencing import fence_devices
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
@@ -67,6 +69,7 @@ def fencing_failed(
     cluster: ClusterState | Unknown,
     running: RunningMap | Unknown,
     log: Log | Unknown,
+    pacemaker: Pacemaker | Unknown,
 ) -> Findings:
     nodes = (
         {} if isinstance(cluster, Unknown) else {member.name: member for member in cluster.nodes}
@@ -116,6 +119,18 @@ def fencing_failed(
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )
-        yield with_agent_message(
+        finding = with_agent_message(
             finding, log, (agents[name] for name in device_names if name in agents)
         )
+        if finding.fix and state is not None and (plug := _plug(target, device_names, pacemaker)):
+            finding = finding._replace(fix=guided(f"{plug}; {finding.fix.title}"))
+        yield finding
+
+
+def _plug(target: str, names: list[str], pacemaker: Pacemaker | Unknown) -> str:
+    """Returns the advice to check the port that a device maps the node to, as the test of a device does not use
+    it. Returns an empty string if no device has one."""
+    for device in () if isinstance(pacemaker, Unknown) else fence_devices(pacemaker):
+        if device.id in names and (port := device.map.ports.get(target.lower())):
+            return f"check that {target} is '{port}' on the device, as pcmk_host_map of '{device.id}' says"
+    return ""
