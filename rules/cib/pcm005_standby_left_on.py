@@ -60,7 +60,11 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
         pacemaker.is_complete and not active_count and not _may_have_unlisted_nodes(pacemaker)
     )
     names = quoted([node.name for node, _ in in_standby], 8)
-    remaining = "no node" if no_node_left else f"{active_count} of {len(pacemaker.nodes)} nodes"
+    # The other nodes may be offline or unhealthy, which the configuration does not show.
+    limit = "at most " if active_count else ""
+    remaining = (
+        "no node" if no_node_left else f"{limit}{active_count} of {len(pacemaker.nodes)} nodes"
+    )
     yield Finding(
         (f"nodes {names} are in standby" if len(in_standby) > 1 else f"node {names} is in standby")
         + (f", which leaves {remaining} to run resources" if pacemaker.is_complete else ""),
