@@ -102,6 +102,8 @@ def floating_address_missing(
         managed = instances.first.managed and not cluster.maintenance
         monitors = recurring_monitors(pacemaker, vip.resource)
         restart = sh("crm_resource --restart --resource={}", instances.id)
+        # Pacemaker does not restart a resource that it does not manage.
+        step = "restart it" if managed else "let the cluster manage it again; then restart it"
         yield Finding(
             f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the resource runs",
             at=evidence("ip -j addr", f"no {vip.literal}"),
@@ -110,8 +112,8 @@ def floating_address_missing(
             else "clients get no answer until the next monitor notices it"
             if monitors
             else "clients get no answer, and the cluster does not notice it: the resource has no monitor",
-            fix=guided(f"restart it, and what depends on it: {restart}")
-            if managed and not monitors
+            fix=guided(f"{step}, and what depends on it: {restart}")
+            if not (managed and monitors)
             else None,
             about=resources(instances.id),
         )
