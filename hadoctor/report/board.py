@@ -537,10 +537,11 @@ class FoldedCause(NamedTuple):
 def fold_causes(causes: Sequence[Cause]) -> list[FoldedCause]:
     """Returns the causes, with each cause that another one covers merged into that one."""
     by_finding = {id(cause.finding): cause for cause in causes}
-    return [
-        _with_consequences(shown_finding, by_finding)
-        for shown_finding in fold(cause.finding for cause in causes)
-    ]
+    shown = list(fold(cause.finding for cause in causes))
+    # The first cause stays first if a later one covers it, so that all formats begin with the same defect.
+    if causes and causes[0].follows:
+        shown.sort(key=lambda entry: all(other is not causes[0].finding for other in entry.covered))
+    return [_with_consequences(shown_finding, by_finding) for shown_finding in shown]
 
 
 def _with_consequences(shown_finding: ShownFinding, by_finding: dict[int, Cause]) -> FoldedCause:
