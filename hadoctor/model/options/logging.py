@@ -133,7 +133,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "logging.logging_daemon.name",
         Kind.TEXT,
-        "the program that the section is for; corosync makes it equal to logging; required",
+        "the program that the section is for (required); with corosync, it acts like the section logging",
         reloadable=True,
         source="daemon",
     ),
