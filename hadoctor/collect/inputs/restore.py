@@ -650,7 +650,10 @@ def _cut_lines(lines: Sequence[str]) -> list[int]:
     many = len(layouts) >= 5 or (len(layouts) >= 3 and len(full) >= 0.3 * sum(map(bool, lengths)))
     nearly_all = len(layouts) >= 2 and len(full) >= max(3, 0.75 * sum(map(bool, lengths)))
     # A status has few long lines, but its heading is one of them.
-    has_cut_heading = any(len(line) == width and "Current DC: " in line for line in lines)
+    has_cut_heading = any(
+        len(line) == width and "Current DC: " in line and not re.search("quorum|NONE", line)
+        for line in lines
+    )
     if nearly_all or (
         has_cut_heading and len(full) > any("* Current DC" in lines[at] for at in full)
     ):
