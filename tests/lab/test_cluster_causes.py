@@ -113,7 +113,8 @@ def test_two_faults_on_two_nodes(cluster):
         undo.callback(three.start, "corosync")
         two.sh("iptables -I INPUT -s 10.10.0.1 -p udp --dport 5405 -j DROP", check=True)
         three.stop("corosync")
-        expect(one, ("RUN001", "n3"), ("FW001", "n2"))
+        # A defect comes before an orderly stop.
+        expect(one, ("FW001", "n2"), ("RUN001", "n3"))
 
 
 @only_with_all
