@@ -60,7 +60,8 @@ class Cluster:
         state = places.state(name)
         if not state or not places.alive(state["pid"], state["birth"]):
             raise LabError(f"there is no cluster {name!r}")
-        return cls(Plan(**state["plan"]), name)
+        plan = Plan(**state["plan"])
+        return cls(plan._replace(services=tuple(plan.services)), name)
 
     def __enter__(self) -> Cluster:
         self.start()
