@@ -35,6 +35,7 @@ from .services import (
 )
 
 __all__ = ["lab"]
+pytestmark = only_with_all
 CLUSTERS = ((PGSQL,), (NGINX, HAPROXY, MARIADB, REDIS, PAF, *further(APACHE)))
 """Most services share one cluster, which saves its start. It comes last, as the faults need it next."""
 LASTING = tuple(fault for fault in FAULTS if fault.kind is not Kind.STOPPED)
@@ -102,7 +103,6 @@ def test_the_cause_comes_first(lab: Lab, fault: Fault) -> None:
     assert fault.service.resource in texts(found[0])
 
 
-@only_with_all
 @pytest.mark.parametrize("fault", named(RECOVERED, "haproxy-stopped"), ids=lambda fault: fault.name)
 def test_a_service_that_pacemaker_has_started_again(lab: Lab, fault: Fault) -> None:
     cluster = cluster_with(lab, fault.service)
@@ -112,7 +112,6 @@ def test_a_service_that_pacemaker_has_started_again(lab: Lab, fault: Fault) -> N
     assert re.search(rf"'{fault.service.resource}'.*(?:{fault.cause})", said), said
 
 
-@only_with_all
 def test_a_typo_that_gets_a_node_fenced(lab: Lab) -> None:
     """PAF cannot even stop an instance with a wrong configuration. The node then stays out of the cluster."""
     with lab.cluster(**options(PAF)) as cluster:

@@ -21,6 +21,7 @@ from .service_faults import BY_NAME, FAULTS, Fault, Kind
 from .services import LIMIT, PAF, PGSQL, REDIS, Replicated, options, settle
 
 __all__ = ["lab"]
+pytestmark = only_with_all
 BROKEN = tuple(fault for fault in FAULTS if fault.kind is Kind.REPLICATION)
 _COMMAND = re.compile(
     rf"(?:\bon (n\d): )?((?:{PROGRAM}|\b(?:pg_\w+|redis-cli|psql|sudo|runuser)(?= -)).*?)"
@@ -94,7 +95,6 @@ def test_advice_and_drill_with_a_stale_replica(lab: Lab, fault: Fault) -> None:
         write(cluster, database, "last")
 
 
-@only_with_all
 def test_advice_after_the_crash_of_the_only_current_copy(lab: Lab) -> None:
     with lab.cluster(**options(PGSQL)) as cluster:
         primary, replica = diverge(cluster, BY_NAME["pgsql-replica-rejected"])
@@ -112,7 +112,6 @@ def test_advice_after_the_crash_of_the_only_current_copy(lab: Lab) -> None:
         assert PGSQL.read(cluster) == {"early", "late"}
 
 
-@only_with_all
 @pytest.mark.parametrize("database", [REDIS, PAF], ids=str)
 def test_a_drill_with_a_current_replica(lab: Lab, database: Replicated) -> None:
     """Refusing every drill would lose no write either."""
