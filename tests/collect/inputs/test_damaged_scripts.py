@@ -62,6 +62,7 @@ CUT_SHORT = [
     (f"{BASH}for n in 1; do\n{PCS}\ndone\n", "done\n", "", "'done' is missing"),
     (f"{BASH}{PCS}\ntrue\n", "\ntrue", "; true", ""),
     (f"{BASH}{PCS}\ntrue\n", "true", "count=1", ""),
+    (f"{BASH}case a in\na) {PCS}\n   true\n   ;;\nesac\n", "true", "count=1", ""),
 ]
 
 

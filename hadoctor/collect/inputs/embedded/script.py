@@ -468,7 +468,7 @@ meant."""
 
 
 class Fault(NamedTuple):
-    """A place in a script at which a shell does something else than what was meant."""
+    """A place in a script at which a shell does not do what was meant."""
 
     cause: str
     at: Span
@@ -526,10 +526,10 @@ def _early_ends(
     file: Source, flow: ShellFlow, line: re.Match[str], calls: Sequence[Call]
 ) -> Iterator[Fault]:
     """Yields a fault if the shell ends a command of this line before the words that belong to it."""
-    indentation = re.match(r"[ \t]*", line[0])
-    assert indentation is not None
-    # An assignment is valid on its own, so it only counts if it is indented like a continuation.
-    assignment = rf"{indentation[0]}[ \t]+[a-z][\w-]*=[^\s$`(]+[ \t\\]*$"
+    # An assignment is valid on its own. It only counts if it is indented further than a command that begins
+    # its line: after `then` or a pattern of `case`, the next command is usually indented too.
+    start = re.match(r"([ \t]*)(?:sudo )?(?:pcs|crm) ", line[0])
+    assignment = rf"{start[1]}[ \t]+[a-z][\w-]*=[^\s$`(]+[ \t\\]*$" if start else "(?!)"
     parameters = r"[ \t]*(?:[\w-]+=\S* +)*(?:(?:op|meta|params) +[a-z]|--[a-z])"
     ends = {
         _SEMICOLON: r"(;)[\w.-]+:\S",
