@@ -381,7 +381,7 @@ class WantedState:
 
 
 def _number(clone: Resource, default: int, *names: str) -> int | None:
-    """Returns the first of these meta attributes that is set; None if a rule decides or it is no number."""
+    """Returns the first of these meta attributes that is set; None if it has a rule or is not a number."""
     if any(map(clone.meta_depends_on_rule, names)):
         return None
     setting = next(filter(None, map(clone.meta, names)), None)

@@ -654,9 +654,8 @@ def _cut_lines(lines: Sequence[str]) -> list[int]:
         len(line) == width and "Current DC: " in line and not re.search("quorum|NONE", line)
         for line in lines
     )
-    if nearly_all or (
-        has_cut_heading and len(full) > any("* Current DC" in lines[at] for at in full)
-    ):
+    has_cut_item = any("Current DC: " not in lines[at] for at in full)
+    if nearly_all or (has_cut_heading and has_cut_item):
         return full
     # systemd ends its own messages about what it is doing with three dots.
     dotted = {

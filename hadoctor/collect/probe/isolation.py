@@ -192,7 +192,7 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
                 if keyword == "include" and _PATH.fullmatch(target):
                     yield ConfigSetting(keyword, target, place)
             elif keyword in ("user", "group") and _ACCOUNT.fullmatch(value):
-                # The user of a client, or of a list of users, is no account of the node.
+                # The user of a client, or of a list of users, is not an account on the node.
                 if (
                     not re.search(r"password|^user \S+ (?:on|off)\b", line)
                     and section != "[client]"

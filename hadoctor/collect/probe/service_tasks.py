@@ -110,7 +110,7 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
 
     The CIB, or the service's user by way of a link, can name any file, such as /etc/shadow or a key. So
     unless it is a plain file that the catalogue names in /var/log, it must be named like a log, and belong
-    to the service's user or be readable for everyone."""
+    to the service's user or be world-readable."""
 
     def may_hang(path: str) -> bool:
         return any(f"{path}/".startswith(f"{mount}/") for mount in logs.shared)

@@ -229,7 +229,7 @@ class BoundPort(NamedTuple):
     process: str = ""
 
     def blocks(self, address: str, port: str) -> bool:
-        """Returns whether another program can no longer bind this. `*` stands for both IP versions."""
+        """Returns whether this keeps another program from binding. `*` stands for both IP versions."""
         pair = {address, self.address}
         wildcard = "::" if all(":" in address for address in pair) else "0.0.0.0"
         same_version = len({":" in address for address in pair}) == 1

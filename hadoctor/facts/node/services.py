@@ -161,7 +161,7 @@ class Service(NamedTuple):
 
     @property
     def ending(self) -> str:
-        """Returns how its last run ended; empty if systemd knows no more than that it has failed."""
+        """Returns how its last run ended; empty if systemd only knows that it failed."""
         if self.failed_command:
             return f"its command {self.failed_command} ended with {self._exit_code}"
         if self.out_of_memory:

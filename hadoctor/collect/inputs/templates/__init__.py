@@ -154,7 +154,7 @@ class _TemplateText:
         """Returns whether a hole is really one. A password may have any character, so it counts only if all
         of it is one placeholder."""
         if self._is_blanked(hole):
-            # A blanked secret or description is no hole: the tools mask secrets themselves, and no rule
+            # A blanked secret or description is not a gap: the tools mask secrets themselves, and no rule
             # judges them. Outside pasted text, a value such as `xxx` may be meant literally, unless its
             # option takes a number, an address or a keyword.
             is_free = _is_secret(hole, self.kind) or hole.key == "description"

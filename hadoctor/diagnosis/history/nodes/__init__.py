@@ -217,7 +217,7 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
         earliest = cause.start
     # A node that logged the split itself was still running, in a partition of its own.
     lost_node_view = case.split and case.split.view(case.node)
-    # A node without peers logs no rejoin. What it does after its restart is no effect of its absence.
+    # A node without peers logs no rejoin. What it does after its restart is not caused by its absence.
     is_alone = cause.trigger is Trigger.SHUT_DOWN or not (case.split or case.fencing.ordered_at)
     returned = absence.rejoin or (case.restart if is_alone else None)
     return NodeLoss(
