@@ -10,10 +10,10 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
+from hadoctor.syntax.xml import canonical
 from hadoctor.target import DEFAULTS, Targets
 from tests.shell.fixtures import CORPUS
 

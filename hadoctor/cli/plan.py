@@ -50,7 +50,6 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
-from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.crm.objects import deep_copy
 from hadoctor.repair.distribute import why_rejected
@@ -73,6 +72,7 @@ from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.source import Source
 from hadoctor.syntax.derived import Remark, origin
 from hadoctor.syntax.element import Element
+from hadoctor.syntax.xml import render
 from hadoctor.target import Targets
 
 FORMATS = ("human", "json", "markdown")

@@ -258,7 +258,7 @@ def _omissions(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
 
 def cib(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the `<configuration>` element as XML."""
-    from hadoctor.model.cib.text import render
+    from hadoctor.syntax.xml import render
 
     return Converted(render(configuration))
 

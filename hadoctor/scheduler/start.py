@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker import values
@@ -19,6 +18,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element, Value
+from hadoctor.syntax.xml import render
 from hadoctor.target import Target
 
 FEATURE_SET = "3.0.14"

@@ -1,8 +1,73 @@
 """Parses text into syntax trees with positions.
 
-* `grammar` parses with Lark and the grammars in `grammars/`.
 * `corosync` parses corosync.conf into the nodes of `tree`.
 * `crm` splits crm shell text into statements, and `pcs` parses the commands and the output of pcs.
-* `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
+* `xml` parses and prints the elements of `element`, the common form of all Pacemaker configurations.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor."""
+* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
+
+This module is the interface to Lark and the grammars in `grammars/`. A grammar is built once per process, for
+the first text in its language. Lark's own cache is not used: it is a pickle with a guessable name in the
+shared temporary directory."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import cache
+from typing import TYPE_CHECKING, Any
+
+from hadoctor.util.package_data import read_text
+
+if TYPE_CHECKING:
+    from lark import Lark, Token, Tree
+
+# In an installed package the grammars are inside it, in a checkout next to it.
+_PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+GRAMMAR_FOLDERS = (
+    os.path.join(_PACKAGE, "grammars"),
+    os.path.join(os.path.dirname(_PACKAGE), "grammars"),
+)
+
+
+def read_grammar(language: str) -> str:
+    """Returns the text of the grammar for a language."""
+    for folder in GRAMMAR_FOLDERS:
+        with suppress(OSError):
+            return read_text(os.path.join(folder, f"{language}.lark"))
+    raise FileNotFoundError(f"no grammar {language}.lark in {' or '.join(GRAMMAR_FOLDERS)}")
+
+
+@cache
+def parser_for(language: str) -> Lark:
+    from lark import Lark
+
+    return Lark(read_grammar(language), parser="lalr", lexer="basic")
+
+
+def tokenize(language: str, text: str, offset: int = 0) -> list[Token]:
+    """Returns the tokens of a text that begins at `offset` in its source."""
+    interactive: Any = parser_for(language).parse_interactive(text)  # Lark's lexer has no types.
+    lexed: list[Token] = list(interactive.lexer_thread.lex(interactive.parser_state))
+    if offset:
+        for lexeme in lexed:
+            lexeme.start_pos = (lexeme.start_pos or 0) + offset
+    return lexed
+
+
+def make_token(kind: str, text: str, start: int) -> Token:
+    """Returns a new token that does not come from the lexer."""
+    from lark import Token
+
+    return Token(kind, text, start)
+
+
+def parse_tokens(language: str, lexemes: Iterable[Token]) -> Tree[Token]:
+    """Returns the syntax tree for a sequence of tokens."""
+    interactive: Any = parser_for(language).parse_interactive()
+    feed = interactive.feed_token
+    for lexeme in lexemes:
+        feed(lexeme)
+    root: Tree[Token] = interactive.feed_eof()
+    return root

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.grammar import make_token, parse_tokens, tokenize
+from hadoctor.syntax import make_token, parse_tokens, tokenize
 from hadoctor.syntax.tree import Comment, Document, Junk, Pair, Problem, Section, SyntaxProblemKind
 from hadoctor.target import DEFAULT, Target
 

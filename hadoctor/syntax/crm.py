@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.source import Source, Span
+from hadoctor.syntax import parser_for
 from hadoctor.syntax.element import ElementComment
-from hadoctor.syntax.grammar import parser_for
 
 if TYPE_CHECKING:
     from lark import Token

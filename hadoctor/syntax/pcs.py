@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
 from hadoctor.source import Source, Span, decode_for_display
+from hadoctor.syntax import parser_for
 from hadoctor.syntax.element import NOWHERE, Value
-from hadoctor.syntax.grammar import parser_for
 
 # Commands of pcs: their words and options.
 

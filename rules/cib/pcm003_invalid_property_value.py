@@ -35,11 +35,10 @@ The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, and how they read values; crm_
 """
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.pacemaker.cib_release import effective_target
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import option, rows_of_all_releases
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Pacemaker, effective_target
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest

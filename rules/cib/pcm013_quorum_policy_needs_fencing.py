@@ -29,11 +29,10 @@ crm_verify of Pacemaker 2.1.5 ("Resetting no-quorum-policy to 'stop' because fen
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.cib_release import effective_target
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Pacemaker, effective_target
 from hadoctor.rule import Findings, rule
 
 

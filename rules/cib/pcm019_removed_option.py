@@ -40,8 +40,7 @@ from hadoctor.defect import ForOlderRelease
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.outline import repetition_notes
-from hadoctor.model.pacemaker.cib_release import is_written_before
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Pacemaker, is_written_before
 from hadoctor.rule import Findings, rule
 
 from ._removed_in_3 import RemovedSetting, find_removed_settings

@@ -42,8 +42,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section

@@ -55,8 +55,7 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import Network, is_bindnetaddr_overridden, network
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.rule import Condition, Findings, rule
 
 

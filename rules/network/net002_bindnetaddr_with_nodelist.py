@@ -44,8 +44,7 @@ totem {
 
 from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.rule import Condition, Findings, rule
 
 

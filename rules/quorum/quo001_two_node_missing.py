@@ -41,8 +41,7 @@ quorum {
 
 from hadoctor.facts.node.files import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 

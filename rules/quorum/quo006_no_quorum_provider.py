@@ -41,8 +41,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.model.invalid_text import comment_start
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be

@@ -39,8 +39,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.rule import Findings, rule
 
 

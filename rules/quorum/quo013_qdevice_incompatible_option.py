@@ -51,8 +51,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.rule import Findings, rule
 
 INCOMPATIBLE_OPTIONS = {

@@ -36,9 +36,8 @@ from collections.abc import Iterator
 from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import Edit, Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS, RetiredAgent
-from hadoctor.model.pacemaker.cib_release import is_written_before
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Pacemaker, is_written_before
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.target import DISTRIBUTIONS

@@ -45,8 +45,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.phrase import must_be
 from hadoctor.rule import Condition, Findings, rule
 

@@ -46,8 +46,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync, effective_crypto
+from hadoctor.model.corosync import Corosync, effective_crypto, remove_keys
 from hadoctor.rule import Findings, rule
 
 

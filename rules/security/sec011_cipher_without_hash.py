@@ -44,8 +44,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -39,8 +39,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.rule import Condition, Findings, rule
 
 KEYS = ("crypto_cipher", "crypto_hash", "secauth")

@@ -43,8 +43,7 @@ totem {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 

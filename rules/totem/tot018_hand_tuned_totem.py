@@ -40,8 +40,7 @@ totem {
 from collections.abc import Iterable, Iterator
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule

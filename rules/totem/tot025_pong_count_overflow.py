@@ -42,8 +42,7 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import remove_keys
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, remove_keys
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 

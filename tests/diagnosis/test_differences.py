@@ -6,11 +6,10 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, load, saved_kinds
 from hadoctor.diagnosis.compare import items_of_facts
 from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
 from hadoctor.facts.compared import COMPARISON_SPECS
-from hadoctor.facts.node.all import KINDS
 from hadoctor.report.fold import fold
 
 from .recorded import causes, diagnosed, recorded
@@ -44,7 +43,7 @@ def texts(now, then):
 
 
 def test_declarations_name_real_fields():
-    assert set(KINDS) >= set(COMPARISON_SPECS)
+    assert set(saved_kinds()) >= set(COMPARISON_SPECS)
     for kind, declared in COMPARISON_SPECS.items():
         named = {name for _, name, _, _ in Formatter().parse(declared.title) if name}
         named |= {name for name, field in declared.fields.items() if not field.convert}

@@ -7,10 +7,10 @@ import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import load
 from hadoctor.source import Source
+from hadoctor.syntax.xml import canonical
 from hadoctor.target import DEFAULTS, Targets
 from tests.shell import generate
 from tests.shell.fixtures import CORPUS

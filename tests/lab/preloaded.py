@@ -90,7 +90,7 @@ def _load() -> None:
 
     from hadoctor.engine.registry import all_rules
     from hadoctor.facts.logs import catalogue
-    from hadoctor.syntax.grammar import parser_for
+    from hadoctor.syntax import parser_for
 
     all_rules()
     parser_for("corosync")

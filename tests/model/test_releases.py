@@ -4,11 +4,11 @@ import pytest
 
 import hadoctor
 from hadoctor.facts.node.cluster import Failure, summarize_failure
-from hadoctor.model.cib.text import render
 from hadoctor.model.crm.load import load
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.options import Place, option
 from hadoctor.source import Source
+from hadoctor.syntax.xml import render
 from hadoctor.target import DEFAULTS
 
 

@@ -8,8 +8,8 @@ from xml.etree import ElementTree
 
 from hadoctor import check_text
 from hadoctor.collect.inputs.pacemaker import from_output
-from hadoctor.model.cib.text import canonical
 from hadoctor.source import Source
+from hadoctor.syntax.xml import canonical
 from hadoctor.target import DEFAULTS
 from tests.pcs.oracle import NAMED
 

@@ -11,8 +11,8 @@ from lark import Token, Tree
 
 from hadoctor.model.cmap import load
 from hadoctor.source import Source
+from hadoctor.syntax import parser_for, tokenize
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.grammar import parser_for, tokenize
 from hadoctor.syntax.tree import Comment, Document, Junk, Node, Pair, Section, SyntaxProblemKind
 from hadoctor.target import DEFAULT, TARGETS, Target
 from tests.extent import further, rounds

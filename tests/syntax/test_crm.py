@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from lark import Token
 
 from hadoctor.source import Source
+from hadoctor.syntax import parser_for
 from hadoctor.syntax.crm import CrmScript, Statement, parse
-from hadoctor.syntax.grammar import parser_for
 from tests.patience import ends
 
 GRAMMAR = parser_for("crm")

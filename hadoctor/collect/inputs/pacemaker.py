@@ -16,9 +16,13 @@ from hadoctor.facts.kinds import CibNames, PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, Template, allow_no_edit
 from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.pacemaker.cib_release import targets_for_cib, targets_for_crm
 from hadoctor.model.pacemaker.node_names import cib_nodeid
-from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pacemaker.pacemaker import (
+    HiddenParts,
+    Pacemaker,
+    targets_for_cib,
+    targets_for_crm,
+)
 from hadoctor.model.pacemaker.placement import has_properties, is_numbered_step
 from hadoctor.model.pcs.load import LoadedPcs, load
 from hadoctor.model.pcs.output import load as load_pcs_output

@@ -8,10 +8,12 @@ from __future__ import annotations
 import json
 import marshal
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from functools import lru_cache
+from functools import cache, lru_cache
+from importlib import import_module
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from hadoctor.facts import Facts, Missing, Unknown, interfaces, serialize
+from hadoctor.facts import node as node_facts
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.kinds import AuthkeyFile, CollectionTime, DefaultsFile, SbdFile, ServiceFiles
 from hadoctor.facts.node.files import Authkey
@@ -23,6 +25,7 @@ from hadoctor.source import Source, decode_for_display
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULTS, Targets
 from hadoctor.util.formats import FACTS
+from hadoctor.util.package_data import list_folder
 from hadoctor.util.secrets import Masks, mask_secrets, mentions_secret
 
 _T = TypeVar("_T")
@@ -325,7 +328,7 @@ def load(data: bytes) -> NodeSnapshot:
         name: _load_text(name, entry)
         for name, entry in _require_object(saved.get("texts", {}), "texts").items()
     }
-    kinds = {kind.__name__: kind for kind in _kinds()}
+    kinds = {kind.__name__: kind for kind in saved_kinds()}
     facts: dict[type, Any] = {}
     for name, entry in _require_object(saved.get("facts", {}), "facts").items():
         # A newer hadoctor may know more kinds.
@@ -374,10 +377,24 @@ def _require_object(value: Any, at: str) -> dict[str, Any]:
     return value
 
 
-def _kinds() -> tuple[type, ...]:
-    from hadoctor.facts.node.all import KINDS
-
-    return KINDS
+@cache
+def saved_kinds() -> tuple[type, ...]:
+    """Returns the types of the facts that can be saved, and of their parts: the named tuples of
+    `facts.node`, except those that are derived from others. Saved facts and the examples of rules refer to
+    them by name."""
+    kinds = []
+    for file in list_folder(node_facts.__path__[0]):
+        if file.endswith(".py") and file != "__init__.py":
+            module = import_module(f"{node_facts.__name__}.{file[:-3]}")
+            for value in vars(module).values():
+                is_record = isinstance(value, type) and issubclass(value, tuple)
+                if (
+                    is_record
+                    and value.__module__ == module.__name__
+                    and not hasattr(value, "derived")
+                ):
+                    kinds.append(value)
+    return tuple(dict.fromkeys(kinds))
 
 
 # The releases installed on a node, as the targets to check it against.

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs.files import from_bytes, subjects_in_text
+from hadoctor.collect.inputs.snapshot import saved_kinds
 from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection, parse_page
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts
-from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.rule import Rule
@@ -232,7 +232,7 @@ def run_example(example: Example, rules: RuleSelection, folder: Path | None) -> 
 
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
     """Returns the subjects with the node's facts added, followed by the node itself."""
-    kinds = {kind.__name__: kind for kind in KINDS}
+    kinds = {kind.__name__: kind for kind in saved_kinds()}
     known = {kinds[name]: _load_fact(kinds[name], data) for name, data in json.loads(text).items()}
     node = Facts(known)
     inputs: list[Subject | Input] = []
@@ -266,7 +266,7 @@ def saved_node_subjects(corosync: str, peers: str) -> list[Subject | Input]:
     """Returns the subjects of nodes with saved facts, each in a file that is named after its node.
 
     `peers` is the JSON of a `peers` block. In it, a key that names no kind of fact names a file."""
-    kinds = {kind.__name__: kind for kind in KINDS}
+    kinds = {kind.__name__: kind for kind in saved_kinds()}
     inputs: list[Subject | Input] = []
     for name, node_data in json.loads(peers).items():
         facts = {"Identity": {}, **{key: value for key, value in node_data.items() if key in kinds}}

@@ -14,8 +14,7 @@ from hadoctor.facts.node.network import Sockets
 from hadoctor.model.address import parse
 from hadoctor.model.clusters import derived_mcastaddr
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import format_conf
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, format_conf
 from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.model.option import Option
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes

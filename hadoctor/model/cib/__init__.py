@@ -1,1 +1,1 @@
-"""Pacemaker's configuration as XML: `load` reads it, `schema` validates it, and `text` prints it."""
+"""Pacemaker's configuration as XML: `load` reads it, and `schema` validates it."""

@@ -1,8 +1,7 @@
 """The model of a Pacemaker configuration, as Pacemaker itself reads it.
 
 * The configuration: `pacemaker`, with its `resources`, `constraints` and `settings` (name-value pairs,
-  nodes and operations). `values` parses booleans, scores and times. `cib_release` finds the release that
-  wrote the configuration.
+  nodes and operations). `values` parses booleans, scores and times.
 * Reference data: `option` and `options` describe Pacemaker's options, `agents` and `agent_history` the
   agents. `python -m tests.agents` generates the tables in `metadata/`.
 * Analyses for rules: `agent_info`, `fencing`, `meta_attributes`, `node_names`, `placement`, `relations`,

@@ -38,7 +38,6 @@ from hadoctor.model.cib.load import (
     first_release_with_schema,
     newest_schema,
 )
-from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import UNKNOWN_ID, Corosync, count_votes
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
@@ -68,6 +67,7 @@ from hadoctor.scheduler.start import InitialCib, build_initial_cib, without_moni
 from hadoctor.scheduler.transition import Transition
 from hadoctor.scheduler.verdict import Loss, Placement, Verdict
 from hadoctor.syntax.element import Element
+from hadoctor.syntax.xml import render
 from hadoctor.target import leading_release
 
 if TYPE_CHECKING:

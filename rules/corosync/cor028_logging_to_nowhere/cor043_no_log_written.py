@@ -37,8 +37,7 @@ logging {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import Corosync, logs_to, subsystems
+from hadoctor.model.corosync import Corosync, logs_to, set_key, subsystems
 from hadoctor.rule import Findings, rule
 
 _DESTINATION_KEYS = ("to_syslog", "to_stderr", "to_logfile")

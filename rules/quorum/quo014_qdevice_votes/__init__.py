@@ -9,8 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Fix, Note
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import set_key
-from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM, Corosync
+from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM, Corosync, set_key
 from hadoctor.model.votes import Votes
 
 

@@ -7,6 +7,7 @@ from collections.abc import Collection
 
 import pytest
 
+from hadoctor.collect.inputs.snapshot import saved_kinds
 from hadoctor.collect.probe import (
     applications,
     corosync,
@@ -30,7 +31,6 @@ from hadoctor.collect.probe.world import (
     Space,
 )
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.applications import DrbdPeer, DrbdResource
 from hadoctor.facts.node.links import LinkState, RingAddress
 from hadoctor.facts.node.running import Voter
@@ -313,8 +313,8 @@ def test_nonsense_breaks_no_probe() -> None:
 def test_every_probe_has_a_kind_of_its_own() -> None:
     kinds = [probe.kind for probe in node.all_probes()]
     assert len(kinds) == len(set(kinds))
-    assert set(kinds) - set(KINDS) == {Texts}
-    assert len({kind.__name__ for kind in KINDS}) == len(KINDS)
+    assert set(kinds) - set(saved_kinds()) == {Texts}
+    assert len({kind.__name__ for kind in saved_kinds()}) == len(saved_kinds())
 
 
 def test_the_round_trips_while_hadoctor_looks() -> None:

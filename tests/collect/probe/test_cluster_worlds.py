@@ -8,13 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.inputs.snapshot import saved_kinds, subjects
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.engine import Report
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
-from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.gaps import IN_TRANSITION
 from hadoctor.facts.serialize import dump, load
 from hadoctor.target import DEFAULTS
@@ -63,7 +62,7 @@ def test_what_the_rules_say(name: str) -> None:
 @pytest.mark.parametrize("name", FOUND)
 def test_facts_survive_being_saved(name: str) -> None:
     facts = node.probe_node(world(name)).node.facts
-    for kind in KINDS:
+    for kind in saved_kinds():
         if kind in facts:
             saved = json.loads(json.dumps(dump(facts[kind])))
             assert load(kind, saved) == facts[kind], kind

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.model.cib.text import canonical, render
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element, ElementComment, Value
+from hadoctor.syntax.xml import canonical, render
 
 SOURCE = Source("cib.xml", b"")
 

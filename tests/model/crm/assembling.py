@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.load import Assembly, assemble
 from hadoctor.model.crm.objects import Dialect
 from hadoctor.model.crm.reading import read_statement
@@ -10,6 +9,7 @@ from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
+from hadoctor.syntax.xml import canonical
 from hadoctor.target import CRMSH_TARGETS, PACEMAKER_TARGETS
 
 

@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.model.cib.text import VALUE_ESCAPES
 from hadoctor.model.crm.objects import MEMBERS, node_types
 from hadoctor.syntax.element import Element
+from hadoctor.syntax.xml import VALUE_ESCAPES
 from hadoctor.target import Target
 
 CONTAINERS = frozenset({"group", "clone", "master", "bundle", "ms"})

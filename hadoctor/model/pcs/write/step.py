@@ -8,9 +8,9 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.cib.text import render
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element, Value
+from hadoctor.syntax.xml import render
 from hadoctor.target import Target
 
 NVSET_TAGS = ("instance_attributes", "meta_attributes", "utilization")

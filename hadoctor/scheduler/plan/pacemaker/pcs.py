@@ -7,7 +7,6 @@ import re
 from collections.abc import Sequence
 from posixpath import basename
 
-from hadoctor.model.cib.text import canonical
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
 from hadoctor.model.pcs.catalogue import find_handler, run_command
@@ -33,6 +32,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import Invocation
+from hadoctor.syntax.xml import canonical
 
 _READ_ONLY_COMMAND = re.compile(
     # Commands that never change the CIB, and a single word without a subcommand.

@@ -12,7 +12,6 @@ from copy import deepcopy
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 from hadoctor.facts.node.cluster import without_instance_number
-from hadoctor.model.cib.text import render
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.graph import parameter_digest
@@ -25,6 +24,7 @@ from hadoctor.scheduler.status import (
     set_transient,
     transient_sets,
 )
+from hadoctor.syntax.xml import render
 
 _FAILURE_ATTRIBUTE = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
 """A node attribute that records failures. The group is the resource, without the `#operation` after it."""

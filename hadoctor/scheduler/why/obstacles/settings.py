@@ -10,7 +10,6 @@ from xml.etree.ElementTree import Element, SubElement
 
 from hadoctor.command import Command, sh
 from hadoctor.facts.node.shell import Shell
-from hadoctor.model.cib.text import VALUE_ESCAPES
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import (
     INFINITY,
@@ -28,6 +27,7 @@ from hadoctor.phrase import quoted
 from hadoctor.scheduler.why.answer import Factor, FactorKind, Goal, nodes_of
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.locations import move_options
+from hadoctor.syntax.xml import VALUE_ESCAPES
 
 # Meta attributes and cluster properties.
 
