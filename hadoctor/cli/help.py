@@ -16,6 +16,10 @@ from hadoctor.cli.exit import Exit
 
 UNGROUPED = "Help"
 """The heading of the options that are in no group of `GUIDES`. That should only be --help."""
+COMMON = "Common options"
+"""The heading of the options that most users need. A command with many options begins with it."""
+VARIANTS = "Variants of other options"
+"""The heading of the options whose job another option does too. Only the man page lists them."""
 _HELP_COLUMN = 26
 """The column where the descriptions begin, unless all terms of a page are shorter."""
 
@@ -89,10 +93,11 @@ def page_of(name: str, command: Any, context: Any) -> HelpPage:
 
 def page_lines(page: HelpPage, width: int) -> Iterator[str]:
     yield from (f"Usage: {page.usage}", "", *_wrap(page.help, 0, width))
-    longest = max(len(entry.term) for entries in page.sections.values() for entry in entries)
+    sections = {heading: group for heading, group in page.sections.items() if heading != VARIANTS}
+    longest = max(len(entry.term) for entries in sections.values() for entry in entries)
     # A term has two blanks on each side.
     column = min(longest + 4, _HELP_COLUMN)
-    for heading, entries in page.sections.items():
+    for heading, entries in sections.items():
         yield from ("", f"{heading}:")
         for entry in entries:
             term, text = f"  {entry.term}  ", _wrap(entry.help, column, width)
@@ -137,7 +142,6 @@ EXIT_MEANINGS = {
     " drill was aborted.",
 }
 _SETTINGS_GROUP = {"Settings": "--config --no-config"}
-_NODES_GROUP = {"Other nodes": "--all --on"}
 
 GUIDES = {
     "": Guide(
@@ -159,13 +163,15 @@ GUIDES = {
     ),
     "check": Guide(
         {
-            "Input": "--stdin-name --count --show-files --pre-commit",
-            "What to check": "--select --ignore --target --platform --profile --verdict",
-            "Fixes": "--fix --diff --ask --unsafe-fixes --fixable --unfixable",
-            "Report": "--verbose --full --statistics --format --output --open --color",
-            "Exit code": "--fail-on --pedantic --exit-zero",
+            COMMON: "--verbose --fix --diff --ignore --format",
+            "What to check": "--target --verdict --select --platform --profile",
+            "Input": "--count --show-files --stdin-name --pre-commit",
+            "Fixes": "--ask --unsafe-fixes --fixable --unfixable",
+            "Report": "--open --output --statistics --color",
+            "Exit code": "--fail-on --exit-zero",
             "Known findings": "--write-baseline --baseline --no-baseline",
             **_SETTINGS_GROUP,
+            VARIANTS: "--full --pedantic",
         },
         {
             "Check this node's corosync.conf": "hadoctor check",
@@ -178,10 +184,11 @@ GUIDES = {
     ),
     "diagnose": Guide(
         {
-            "Where to look": "--all --on --probe --compare --watch --interval",
-            "Repairs": "--fix --fix-cluster --dry-run --yes --allow --stop-cluster",
+            COMMON: "--all --on --verbose --fix --fix-cluster --dry-run",
+            "Where to look": "--probe --compare --watch --wait --interval",
+            "Repairs": "--yes --allow --stop-cluster",
             "What to check": "--select --ignore --target --platform --profile",
-            "Report": "--verbose --format --output --open --color --fail-on",
+            "Report": "--format --output --open --color --fail-on",
             **_SETTINGS_GROUP,
         },
         {
@@ -197,14 +204,15 @@ GUIDES = {
     ),
     "plan": Guide(
         {
-            "The change": "--load --stdin-name",
+            "The change": "--stop --load --stdin-name",
             "The current cluster": "--against --all --on --target",
-            "Report": "--verbose --format --color",
+            "Report": "--verbose --format --fail-on --color",
             **_SETTINGS_GROUP,
         },
         {
+            "May I stop or reboot node2 now?": "hadoctor plan --stop node2 --all",
             "What would this configuration do to the running cluster?": "hadoctor plan new.crm",
-            "What would this command do?": "echo 'pcs node standby node2' | hadoctor plan -",
+            "What would this command do?": "hadoctor plan 'pcs resource move web node2'",
             "The same question without a cluster": "hadoctor plan change.sh --against cib.xml",
             "Does an edit of corosync.conf need a reload or a restart?": (
                 "hadoctor plan new.conf --against /etc/corosync/corosync.conf"
@@ -213,9 +221,8 @@ GUIDES = {
     ),
     "history": Guide(
         {
-            "Which incidents": "--since --until --incident",
-            **_NODES_GROUP,
-            "Report": "--verbose --format --output --open --color",
+            COMMON: "--all --on --since --until --incident --verbose",
+            "Report": "--format --output --open --color",
         },
         {
             "List the incidents in this node's logs": "hadoctor history",
@@ -226,7 +233,7 @@ GUIDES = {
         },
     ),
     "why": Guide(
-        {"The question": "--not-on --target", **_NODES_GROUP, "Report": "--format --color"},
+        {COMMON: "--not-on --all --on", "Report": "--format --color", "Releases": "--target"},
         {
             "Explain the state of the resource web": "hadoctor why web",
             "Why does it not run on node2?": "hadoctor why web --not-on node2",
@@ -255,11 +262,12 @@ GUIDES = {
     ),
     "generate": Guide(
         {
+            COMMON: "--into --authkey --from --describe --diff",
             "The cluster, without a description file": (
-                "--from --name --node --transport --quorum-device --firewall --distribution"
+                "--name --node --transport --quorum-device --firewall --distribution"
             ),
             "Its resources": "--address --service --fencing --fence-option",
-            "Output": "--into --authkey --describe --diff --allow",
+            "Overriding a refusal": "--allow",
         },
         {
             "Answer questions about a new cluster": "hadoctor generate",

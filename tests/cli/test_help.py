@@ -11,7 +11,7 @@ from typer.main import get_command
 
 from hadoctor.cli import COMMANDS, COMPLETE_VARIABLE, _full_app
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.help import EXIT_MEANINGS, GUIDES, UNGROUPED
+from hadoctor.cli.help import EXIT_MEANINGS, GUIDES, UNGROUPED, VARIANTS
 
 EVERY_PAGE = pytest.mark.parametrize("name", ["", *COMMANDS])
 
@@ -35,10 +35,33 @@ def test_every_option_has_a_group_and_examples_come_last(name, cli, parsers, mon
     assert max(shown) < "\u2600", "ocf:heartbeat: has become an emoji"
     assert [line for line in shown.splitlines() if len(line) > 80] == []
     *groups, ungrouped, examples = shown.split("\n\n")
-    assert re.fullmatch(rf"{UNGROUPED}:\n  -h, --help .*", ungrouped), "add it to guide.py"
+    assert re.fullmatch(rf"{UNGROUPED}:\n  -h, --help .*", ungrouped), "add it to GUIDES"
     terms = re.findall(r"(?m)^  (?:(-\w), )?(--[\w-]+)", "\n".join(groups))
-    assert {flag for term in terms for flag in term if flag} == flags(parsers[name])
+    variants = set(GUIDES[name].groups.get(VARIANTS, "").split())
+    assert {flag for term in terms for flag in term if flag} == flags(parsers[name]) - variants
     assert re.fullmatch(rf"Examples:\n(  # .+\n  .*hadoctor {name}.*\n)+", examples)
+
+
+@pytest.mark.parametrize(
+    ("name", "common"),
+    [
+        ("check", "--verbose --fix --format"),
+        ("diagnose", "--all --verbose --fix"),
+        ("history", "--all --since"),
+        ("why", "--not-on --all"),
+        ("generate", "--into --authkey"),
+    ],
+)
+def test_the_first_screen_has_the_common_options(name, common, cli, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    screen = "\n".join(cli(f"{name} --help").out.splitlines()[:24])
+    assert set(common.split()) <= set(re.findall(r"(?m)^  (?:-\w, )?(--[\w-]+)", screen))
+
+
+@pytest.mark.parametrize("variant", ["--full", "--pedantic"])
+def test_a_variant_is_accepted_but_not_shown(variant, cli, parsers):
+    assert variant not in cli("check --help").out
+    assert parsers["check"].make_context("check", [variant]).params[variant[2:]]
 
 
 @EVERY_PAGE
