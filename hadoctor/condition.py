@@ -77,6 +77,11 @@ class Condition(Flag):
     # Defects of the host
     ACCESS_DENIED = auto()
     NOT_STARTED_AT_BOOT = auto()
+    FAILS_AT_BOOT = auto()
+    """A daemon that runs now will not after a reboot."""
+    CUT_OFF_AT_BOOT = auto()
+    CHANGES_AT_BOOT = auto()
+    """Something that the cluster needs may be different after a reboot."""
     MIXED_RELEASES = auto()
     TIME_SERVICE_OFF = auto()
     CLOCK_UNSYNCHRONISED = auto()
@@ -135,6 +140,11 @@ class Condition(Flag):
     SWITCHED_OFF = auto()
     WAITS_FOR_RESOURCE = auto()
     RUNS_TWICE = auto()
+    STARTS_OUTSIDE_CLUSTER = auto()
+    """The host starts or mounts a resource at boot."""
+    STANDBY_UNREACHABLE = auto()
+    """Clients could not reach a service on the node that would take it over."""
+    SERVICE_DIFFERS = auto()
     VIP_USED_TWICE = auto()
     SUBNET_MISSING = auto()
     NOT_PROMOTABLE = auto()

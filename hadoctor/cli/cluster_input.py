@@ -97,7 +97,11 @@ def read_cluster(
     --on, and is empty for --all. Returns `Unknown` if the input has no Pacemaker configuration."""
     if inputs and on is not None:
         fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
-    results = list(_from_files(inputs, target) if inputs else _from_nodes(on, target))
+    return most_reliable(list(_from_files(inputs, target) if inputs else _from_nodes(on, target)))
+
+
+def most_reliable(results: Sequence[ClusterInput | Unknown]) -> ClusterInput | Unknown:
+    """Returns the best of several nodes' views of a cluster, or else why the first has none."""
     clusters = [result for result in results if isinstance(result, ClusterInput)]
     if not clusters:
         return next(result for result in results if isinstance(result, Unknown))
@@ -113,7 +117,7 @@ def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
     return has_status(cluster.file), quorate, cluster.pacemaker.is_complete
 
 
-def _from_facts(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknown:
+def cluster_of(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknown:
     model, file = facts.get(Pacemaker), facts.get(PacemakerFile)
     if isinstance(file, Unknown):
         return file
@@ -150,7 +154,7 @@ def _from_nodes(
         # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
         *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))
         assert isinstance(node_subject, Subject)
-        cluster = _from_facts(node_subject.facts)
+        cluster = cluster_of(node_subject.facts)
         running = node.facts.get(RunningServices)
         services = running.services if isinstance(running, RunningServices) else ()
         down = tuple(
@@ -170,7 +174,7 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
         and os.path.isfile(paths[0])
         and _read_plain_configuration(paths[0], target)
     ):
-        cluster = _from_facts(subject.facts)
+        cluster = cluster_of(subject.facts)
         if isinstance(cluster, ClusterInput):
             cluster = cluster._replace(only_file=not _has_log_lines(paths[0]))
         yield cluster
@@ -195,14 +199,14 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
                 origin.node: origin.collected_at for origin in bundled.origins if origin.used
             }
             yield from (
-                _from_facts(member.facts, collected_at.get(member.name, 0))
+                cluster_of(member.facts, collected_at.get(member.name, 0))
                 for member in bundled.members
             )
         elif inputs.parts:
             # `read_cluster` only reports this reason if the pasted text gives no cluster.
             yield Unknown("the input has no CIB; add the output of 'cibadmin --query'")
             yield from (
-                _from_facts(member.facts)
+                cluster_of(member.facts)
                 for member in pasted_members(inputs.parts, targets, time.time())
             )
         else:

@@ -7,7 +7,7 @@ import re
 import sys
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Annotated, NoReturn
+from typing import Annotated
 
 import typer
 
@@ -26,11 +26,13 @@ from hadoctor.cli.options import (
     Options,
     StdinName,
     Target,
+    choice_option,
     complete_from,
     format_option,
     targets_for_files,
 )
 from hadoctor.cli.output import use_color
+from hadoctor.cli.plan_stop import THIS_NODE, answer_stop, is_safe, read_stop_commands
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.inputs import corosync, pacemaker
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
@@ -77,17 +79,41 @@ from hadoctor.target import Targets
 
 FORMATS = ("human", "json", "markdown")
 LOAD_CHOICES = ("replace", "update")
+FAIL_ON_CHOICES = ("moves", "unsafe")
+COMMAND_NAME = "<command>"
+"""What reports call a command that is given as the argument. Its text may have a password."""
+_COMMAND = re.compile(
+    r"\s*(?:(?:/usr)?/s?bin/)?(?:pcs|crm\w*|cibadmin|systemctl|reboot|shutdown|sudo|ssh) "
+)
 
 
 def plan(
     change: Annotated[
-        str,
+        str | None,
         typer.Argument(
-            metavar="CHANGE",
-            help="A file with the new configuration, or with crm or pcs commands; - for standard"
-            " input. Nothing in it is run.",
+            metavar="[CHANGE]",
+            show_default=False,
+            help="A command in quotes, or a file with the new configuration or with crm or pcs"
+            " commands; - for standard input. Nothing in it is run.",
         ),
-    ],
+    ] = None,
+    stop: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--stop",
+            metavar="NODE",
+            help="Say whether this node may be stopped or rebooted now. Repeat it for several at"
+            " once. Add --all to check the nodes that would take over.",
+        ),
+    ] = None,
+    fail_on: Annotated[
+        str,
+        choice_option(
+            "--fail-on",
+            FAIL_ON_CHOICES,
+            "For a stop: the mildest answer that makes the exit code 1.",
+        ),
+    ] = FAIL_ON_CHOICES[0],
     against: Annotated[
         list[str] | None,
         typer.Option(
@@ -119,7 +145,13 @@ def plan(
         bool, typer.Option("-v", "--verbose", help="Also show info findings, and all long lists.")
     ] = False,
 ) -> None:
-
+    if (change is None) == (not stop):
+        fail("give either a CHANGE or --stop NODE; see 'hadoctor plan --help'", Exit.USAGE)
+    nodes = [name.strip() for names in stop or () for name in names.split(",")]
+    if any(not name or name.startswith("-") for name in nodes):
+        fail("--stop takes the name of a node", Exit.USAGE)
+    if fail_on not in FAIL_ON_CHOICES:
+        fail(f"--fail-on takes {', '.join(FAIL_ON_CHOICES)}, not {fail_on!r}", Exit.USAGE)
     paths = [change, *(against or ())]
     has_stdin_name = stdin_name != DEFAULT_OPTIONS.stdin_name
     warn_ineffective({"--stdin-name without - as a file": has_stdin_name and "-" not in paths})
@@ -134,7 +166,7 @@ def plan(
     if paths.count("-") > 1:
         fail("only one input can be read from standard input", Exit.USAGE)
     options = Options(
-        paths=(change,),
+        paths=() if change is None else (change,),
         format=format_,
         target=tuple(target or ()),
         config=config,
@@ -143,7 +175,25 @@ def plan(
         color=color,
         verbose=verbose,
     )
-    run_plan(options, against or [], on or ([] if all_ else None), LoadMode(load) if load else None)
+    predictor = _Predictor(options, against or [], on or ([] if all_ else None))
+    forecast = (
+        predictor.stop(f"--stop {','.join(nodes)}", nodes)
+        if nodes
+        else predictor.forecast(LoadMode(load) if load else None)
+    )
+    is_stop, allows_moves = "stop" in forecast.parts, fail_on == "unsafe"
+    warn_ineffective(
+        {
+            "--fail-on without a stop": allows_moves and not is_stop,
+            "--load with a stop": is_stop and bool(load),
+        }
+    )
+    _write(forecast, options)
+    sys.exit(
+        Exit.CLEAN
+        if allows_moves and is_stop and is_safe(forecast.parts["stop"])
+        else EXIT_CODES.get(forecast.outcome, Exit.INPUT)
+    )
 
 
 # The findings that a change adds and removes.
@@ -254,12 +304,7 @@ ProgramPrediction = tuple[ForecastPart, Difference]
 """The prediction for corosync or Pacemaker, and how the findings about its configuration change."""
 
 
-def run_plan(
-    options: Options, against: Sequence[str], on: Sequence[str] | None, mode: LoadMode | None
-) -> NoReturn:
-    """Predicts the change, prints the prediction, and exits. `on` has the values of --on, and is empty for
-    --all."""
-    forecast = _Predictor(options, against, on).forecast(mode)
+def _write(forecast: Forecast, options: Options) -> None:
     if options.format == "human":
         color = use_color(options.color)
         report.write_text(forecast, sys.stdout, color=color, verbose=options.verbose)
@@ -267,11 +312,12 @@ def run_plan(
         (report.write_json if options.format == "json" else report.write_markdown)(
             forecast, sys.stdout
         )
-    sys.exit(EXIT_CODES.get(forecast.outcome, Exit.INPUT))
 
 
 class _Predictor:
-    """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker."""
+    """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker.
+
+    `on` has the values of --on, and is empty for --all."""
 
     def __init__(self, options: Options, against: Sequence[str], on: Sequence[str] | None) -> None:
         self.options, self.against, self.on = options, against, on
@@ -284,9 +330,24 @@ class _Predictor:
             targets_for_files(options.target, config.targets),
         )
 
+    def stop(self, name: str, nodes: Sequence[str]) -> Forecast:
+        answer = answer_stop(nodes, self.options, self.against, self.on, self._old_subjects)
+        return Forecast(name, self.name, {"stop": answer})
+
     def forecast(self, mode: LoadMode | None) -> Forecast:
-        name = self.options.names[0]
-        data, inputs = self._read(self.options.paths[0])
+        name, path = self.options.names[0], self.options.paths[0]
+        is_command = not os.path.lexists(path) and (
+            _COMMAND.match(path) or read_stop_commands(path)
+        )
+        if is_command:
+            name, data = COMMAND_NAME, os.fsencode(f"{path}\n")
+            inputs = list(subjects_in_text(name, data, self.targets))
+        else:
+            data, inputs = self._read(path)
+        request = read_stop_commands(data.decode("utf-8", "replace"))
+        # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
+        if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
+            return self.stop(name, request.nodes)
         subjects = _readable_subjects(inputs)
         if any(subject.scope == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
@@ -297,6 +358,8 @@ class _Predictor:
         texts = [text for subject in subjects if (text := configuration_text(subject))]
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
+        if change is None and not confs and is_command:
+            fail("the effect of this command on the cluster is unknown", Exit.INPUT)
         if change is None and not confs:
             why = next((entry.error for entry in inputs if isinstance(entry, Input)), "")
             fail(f"{name}: {why or 'it has no configuration that can be read'}", Exit.INPUT)

@@ -39,6 +39,19 @@ class BootMount(NamedTuple):
     """The name of the mount unit, such as srv-data.mount; empty for a line of fstab."""
 
     @property
+    def is_required(self) -> bool:
+        """Returns whether systemd ends the boot in emergency mode if this cannot be mounted."""
+        return {"nofail", "_netdev", "x-systemd.automount"}.isdisjoint(self.options)
+
+    @property
+    def device_path(self) -> str:
+        """Returns the path of the block device; empty if there is none, or its name needs escapes."""
+        if tag := _DEVICE_TAG.fullmatch(self.device):
+            is_plain = re.fullmatch(r"[\w.-]+", tag[2], re.ASCII)
+            return f"/dev/disk/by-{tag[1].lower()}/{tag[2]}" if is_plain else ""
+        return self.device if self.device.startswith("/dev/") and self.directory != "/" else ""
+
+    @property
     def text(self) -> str:
         if self.unit:
             return self.unit

@@ -314,9 +314,7 @@ def has_two_node(state: QuorumState | Unknown) -> bool:
 
 def _vote_count(state: QuorumState) -> NodeVotes:
     local = [voter for voter in state.voters if voter.nodeid == state.nodeid]
-    # The quorum device is the voter with node ID 0. It counts if it is alive (A) and votes (V).
-    has_device = any({"A", "V"} <= set(voter.device.split(",")) for voter in local)
-    device = sum(voter.votes for voter in state.voters if not voter.nodeid and has_device)
+    device = state.device_votes_for(state.nodeid)
     return NodeVotes(sum(voter.votes for voter in local), device, state.quorum)
 
 

@@ -43,12 +43,17 @@ from hadoctor.facts.node.firewall import FirewallUnit, FirewallUnits
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 FIREWALL_MANAGERS = ("ufw", "firewalld")
 
 
-@rule("FW006", severity=Severity.WARNING, advice="keep one of them, and disable the other")
+@rule(
+    "FW006",
+    severity=Severity.WARNING,
+    advice="keep one of them, and disable the other",
+    finds=Condition.CHANGES_AT_BOOT,
+)
 def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
     for first, second in combinations([unit for unit in firewall.units if unit.boots], 2):
         # systemd never runs two units at once if one of them has the other in Conflicts=.

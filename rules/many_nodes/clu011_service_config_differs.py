@@ -60,7 +60,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.phrase import listed, quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 from ._sides import group_by_value, group_locations, minority_nodes
@@ -87,7 +87,7 @@ class _Line(NamedTuple):
         )
 
 
-@rule("CLU011", severity=Severity.WARNING, layer="resources")
+@rule("CLU011", severity=Severity.WARNING, layer="resources", finds=Condition.SERVICE_DIFFERS)
 def service_config_differs(peers: Peers) -> Findings:
     if peers.configuration is None:
         return

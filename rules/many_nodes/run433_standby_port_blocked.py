@@ -47,12 +47,18 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.firewall.obstacles import ClosedPort
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.placement import make_exclusion_test
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Source
 from hadoctor.thing import node, resources
 
 
-@rule("RUN433", severity=Severity.WARNING, since="0.3", layer="firewall")
+@rule(
+    "RUN433",
+    severity=Severity.WARNING,
+    since="0.3",
+    layer="firewall",
+    finds=Condition.STANDBY_UNREACHABLE,
+)
 def standby_port_blocked(peers: Peers) -> Findings:
     if peers.configuration is None:
         return

@@ -46,7 +46,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 CLOUDS = ("amazon", "google", "microsoft", "oracle", "alibaba")
 """The virtualization types of the clouds that reserve the addresses that they lease."""
@@ -56,6 +56,7 @@ CLOUDS = ("amazon", "google", "microsoft", "oracle", "alibaba")
     "NET017",
     severity=Severity.WARNING,
     advice="configure it as a fixed address, or reserve it on the DHCP server",
+    finds=Condition.CHANGES_AT_BOOT,
 )
 def dhcp_on_cluster_link(
     corosync: Corosync, interfaces: Interfaces, identity: Identity | Unknown

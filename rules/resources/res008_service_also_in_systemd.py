@@ -56,7 +56,12 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES008", severity=Severity.ERROR, explains=Condition.RUNS_TWICE)
+@rule(
+    "RES008",
+    severity=Severity.ERROR,
+    explains=Condition.RUNS_TWICE,
+    finds=Condition.STARTS_OUTSIDE_CLUSTER,
+)
 def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Findings:
     for resource in pacemaker.services:
         starters = [

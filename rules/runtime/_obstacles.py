@@ -38,7 +38,7 @@ def obstacle_finding(claim: str, obstacles: Sequence[StartObstacle], why: str) -
     """Returns a finding that names the first obstacle after `claim`, and has the others as notes."""
     first, *others = obstacles
     return Finding(
-        f"{claim}: {_describe(first.need)}",
+        f"{claim}: {first.need.description}",
         _evidence(first.need),
         tuple(Note(_evidence(other.need), other.need.problem) for other in others[:NOTES_MAX]),
         why,
@@ -47,23 +47,10 @@ def obstacle_finding(claim: str, obstacles: Sequence[StartObstacle], why: str) -
     )
 
 
-def _subject(need: Need) -> str:
-    if need.kind is NeedKind.FILE:
-        return need.name
-    return f"the {need.kind.value} {need.name.removeprefix('/sys/class/net/')}"
-
-
-def _describe(need: Need) -> str:
-    if need.kind is not NeedKind.TEST:
-        return f"{_subject(need)} {need.problem}"
-    quote = f": {need.lines[0]}" if need.lines else ""
-    return f"its configuration test fails{quote}"
-
-
 def _evidence(need: Need) -> Span:
     if need.kind is NeedKind.TEST:
         return evidence(need.name, " | ".join(need.lines))
-    return evidence(need.origin, need.lines[0] if need.lines else f"needs {_subject(need)}")
+    return evidence(need.origin, need.lines[0] if need.lines else f"needs {need.subject}")
 
 
 def _correction(obstacle: StartObstacle) -> str:
@@ -83,7 +70,7 @@ def _correction(obstacle: StartObstacle) -> str:
     if need.kind is NeedKind.ADDRESS:
         return f"correct {need.origin}: use the node's own address, or a floating one"
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
-        return f"give {_subject(need)} the same ID as on {obstacle.active}, and adapt the owner of its local files"
+        return f"give {need.subject} the same ID as on {obstacle.active}, and adapt the owner of its local files"
     if need.lines:
         return f"correct the owner or the mode{like}"
-    return f"provide {_subject(need)}{like}"
+    return f"provide {need.subject}{like}"

@@ -1,12 +1,11 @@
-"""Probes for the cluster's files and keys, the cluster file system of Proxmox VE, free space, memory and
-mounts.
+"""Probes for the cluster's files and keys, the cluster file system of Proxmox VE, free space and memory.
 
 A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
 from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
 from hadoctor.collect.probe.gather import Probe, optional
@@ -28,8 +27,7 @@ from hadoctor.facts.node.files import (
     config_version,
 )
 from hadoctor.facts.node.files import CONF as PROXMOX_CONF
-from hadoctor.facts.node.host import BootMounts, Memory, Room, Storage
-from hadoctor.model import host_files
+from hadoctor.facts.node.host import Memory, Room, Storage
 from hadoctor.model.distributions import LOG_FOLDERS, settings_files
 
 # Owners and permissions of the cluster's files and folders.
@@ -298,50 +296,16 @@ def memory(world: World) -> Memory | Unknown:
     return world.measure(Memory)
 
 
-# Reads fstab, and the links that enable mount units.
-
-UNIT_FOLDER = "/etc/systemd/system"
-_DEPENDENCY_SUFFIXES = (".wants", ".requires")
-_MOUNT_SUFFIXES = (".mount", ".automount")
-
-
-def boot_mounts(world: World) -> BootMounts | Unknown:
-    data = world.read(host_files.FSTAB, 1 << 20)
-    if isinstance(data, Unknown):
-        return data
-    lines = host_files.read_fstab(data.decode("utf-8", "replace"))
-    units = dict.fromkeys(_enabled_mount_units(optional(world)))
-    return BootMounts((*lines, *map(host_files.mount_of_unit, units)))
-
-
-def _enabled_mount_units(world: World) -> Iterator[str]:
-    folders = world.names(UNIT_FOLDER)
-    if isinstance(folders, Unknown):
-        return
-    for names in world.listings(
-        [f"{UNIT_FOLDER}/{folder}" for folder in folders if folder.endswith(_DEPENDENCY_SUFFIXES)]
-    ):
-        for name in () if isinstance(names, Unknown) else names:
-            # The unit of / is `-.mount`. It is left out because it begins with a dash, and a command would
-            # take it for an option.
-            if name.endswith(_MOUNT_SUFFIXES) and not name.startswith("-"):
-                yield name
-
-
 PROBES = (
     Probe(ClusterFiles, "files", cluster_files),
     Probe(Authkey, "key", authkey, in_bundle=True),
     Probe(HaStatus, "HA manager", ha_status),
     Probe(Storage, "disks", storage, in_bundle=True),
     Probe(Memory, "memory", memory, in_bundle=True),
-    Probe(BootMounts, "mounts at boot", boot_mounts, in_bundle=True),
 )
 """The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
-READS = (
-    "ha-manager status",
-    host_files.FSTAB,
-)
+READS = ("ha-manager status",)
 """What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
 paths that are kept when a support bundle is loaded."""

@@ -220,6 +220,21 @@ class Need(NamedTuple):
     alternatives: tuple[str, ...] = ()
     """All paths that would do, if none of them exists."""
 
+    @property
+    def subject(self) -> str:
+        """Returns what messages call the need, such as "the user www-data"."""
+        if self.kind is NeedKind.FILE:
+            return self.name
+        return f"the {self.kind.value} {self.name.removeprefix('/sys/class/net/')}"
+
+    @property
+    def description(self) -> str:
+        """Returns the problem as a clause."""
+        if self.kind is not NeedKind.TEST:
+            return f"{self.subject} {self.problem}"
+        quote = f": {self.lines[0]}" if self.lines else ""
+        return f"its configuration test fails{quote}"
+
 
 @never_compared
 class BoundPort(NamedTuple):

@@ -402,3 +402,19 @@ class Inventory(NamedTuple):
 )
 class BootMounts(NamedTuple):
     mounts: tuple[BootMount, ...] = ()
+
+
+@never_compared
+class NextBoot(NamedTuple):
+    """What is in effect now, but may be different after a reboot."""
+
+    unstored_addresses: tuple[str, ...] | None = None
+    """Corosync's fixed addresses that no network configuration has; None if that is unknown."""
+    missing_devices: tuple[BootMount, ...] = ()
+    """The lines of fstab that the boot insists on, although their device does not exist."""
+    manual_mounts: tuple[str, ...] = ()
+    """The folders that are mounted now, but not at boot."""
+    new_key: str = ""
+    """The path of the authkey, if it was written after corosync started."""
+    edited_units: tuple[str, ...] = ()
+    """The daemons with a drop-in that was written after they started."""

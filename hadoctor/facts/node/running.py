@@ -276,6 +276,13 @@ class QuorumState(NamedTuple):
     """2Node, Quorate, WaitForAll, LastManStanding, AutoTieBreaker, AllowDownscale, Qdevice."""
     voters: tuple[Voter, ...] = ()
 
+    def device_votes_for(self, nodeid: int) -> int:
+        """Returns the votes that the quorum device gives to a node."""
+        # The device is the voter with node ID 0. It counts if it is alive (A) and votes (V).
+        flags = (voter.device.split(",") for voter in self.voters if voter.nodeid == nodeid)
+        has_device = any({"A", "V"} <= set(own) for own in flags)
+        return sum(voter.votes for voter in self.voters if not voter.nodeid and has_device)
+
     @property
     def missing_node_votes(self) -> int:
         """Returns the number of missing votes of nodes; 0 if all missing votes may belong to a quorum

@@ -190,6 +190,22 @@ class Shell(Enum):
             node, pcs="pcs cluster start {}", tools="ssh -- {} systemctl start pacemaker"
         )
 
+    @property
+    def stop_here(self) -> Command:
+        """Stops the cluster on the node where it is typed."""
+        return self._command(
+            crm="crm cluster stop",
+            pcs="pcs cluster stop",
+            tools="systemctl stop pacemaker corosync",
+        )
+
+    @property
+    def start_here(self) -> Command:
+        """Starts the cluster on the node where it is typed, unless it is running."""
+        return self._command(
+            crm="crm cluster start", pcs="pcs cluster start", tools="systemctl start pacemaker"
+        )
+
     def end_node_maintenance(self, node: str) -> Command:
         """Ends the maintenance of a node."""
         return self._command(

@@ -1,7 +1,7 @@
 """Writes the result of `hadoctor plan` for the terminal, as JSON and as Markdown.
 
-The modules `corosync` and `pacemaker` each format one part of a forecast. They are imported by name, and
-both provide `lines`, `document` and `markdown`."""
+The modules `corosync`, `pacemaker` and `stop` each format one part of a forecast. They are imported by name,
+and all provide `lines`, `document` and `markdown`."""
 
 from __future__ import annotations
 

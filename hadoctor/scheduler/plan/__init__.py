@@ -1,6 +1,7 @@
 """`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
 
-The package `pacemaker` and the module `corosync` each predict one part of the `Forecast`."""
+The package `pacemaker` and the module `corosync` each predict one part of the `Forecast`. `stop` predicts
+what `diagnosis.stop` needs to say whether nodes may be stopped."""
 
 from __future__ import annotations
 
@@ -54,7 +55,7 @@ class Forecast(NamedTuple):
     compared_with: str
     """The name of the current configuration, with which the change is compared."""
     parts: dict[str, ForecastPart]
-    """By program: `pacemaker` or `corosync`."""
+    """By program, `pacemaker` or `corosync`; or the single part `stop`."""
     new_findings: tuple[Reported, ...] = ()
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()

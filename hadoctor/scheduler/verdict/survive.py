@@ -375,7 +375,7 @@ class RemainingQuorum(NamedTuple):
 
     quorate: bool
     votes: str = ""
-    """Their votes if those are not enough, such as `1 of 2 votes`."""
+    """Their votes, such as `1 of 2 votes`. They may be left out if they are enough."""
 
 
 def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:

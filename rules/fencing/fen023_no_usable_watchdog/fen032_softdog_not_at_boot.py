@@ -50,12 +50,17 @@ from hadoctor.facts.node.fencing import Softdog, Watchdogs
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import no_watchdog_setting, sbd_starts_at_boot
 
 
-@rule("FEN032", severity=Severity.WARNING, advice="echo softdog > /etc/modules-load.d/softdog.conf")
+@rule(
+    "FEN032",
+    severity=Severity.WARNING,
+    advice="echo softdog > /etc/modules-load.d/softdog.conf",
+    finds=Condition.CHANGES_AT_BOOT,
+)
 def softdog_not_at_boot(
     watchdogs: Watchdogs, services: Services, softdog: Softdog, settings: SbdFile | Unknown
 ) -> Findings:

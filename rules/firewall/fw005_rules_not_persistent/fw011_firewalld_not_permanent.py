@@ -46,10 +46,10 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.managers import link_ports, zone_differences
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("FW011", severity=Severity.WARNING)
+@rule("FW011", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknown) -> Findings:
     # 5405 is corosync's default port.
     ports = {5405} if isinstance(corosync, Unknown) else link_ports(corosync)

@@ -63,12 +63,12 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import obstacles_after_reboot
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from .._packets import obstacle_message
 
 
-@rule("FW012", severity=Severity.WARNING)
+@rule("FW012", severity=Severity.WARNING, finds=Condition.CUT_OFF_AT_BOOT)
 def blocked_after_reboot(
     corosync: Corosync, firewall: FirewallContext, boot: BootFirewall | Unknown
 ) -> Findings:

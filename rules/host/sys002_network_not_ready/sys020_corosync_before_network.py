@@ -32,7 +32,7 @@ from hadoctor import thing
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import (
     ONLINE_TARGET,
@@ -42,7 +42,7 @@ from . import (
 )
 
 
-@rule("SYS020", severity=Severity.WARNING)
+@rule("SYS020", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def corosync_before_network(services: Services) -> Findings:
     corosync = corosync_at_boot(services)
     if corosync is not None and not waits_for_network(corosync):

@@ -44,7 +44,7 @@ from hadoctor.facts.node.network import NetworkSetup
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import (
     WHY,
@@ -54,7 +54,7 @@ from . import (
 )
 
 
-@rule("SYS021", severity=Severity.WARNING)
+@rule("SYS021", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def interface_not_awaited(services: Services, network: NetworkSetup) -> Findings:
     if not waits_for_network(corosync_at_boot(services)):
         return

@@ -44,7 +44,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import (
     WHY,
@@ -59,7 +59,7 @@ WAIT_ONLINE_UNITS = {
 }
 
 
-@rule("SYS022", severity=Severity.WARNING)
+@rule("SYS022", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
     if not waits_for_network(corosync_at_boot(services)) or not network.known:
         return

@@ -43,7 +43,11 @@ from hadoctor.rule import Condition, Findings, rule
 from . import is_enabled_command
 
 
-@rule("SYS023", severity=Severity.WARNING, finds=Condition.NOT_STARTED_AT_BOOT)
+@rule(
+    "SYS023",
+    severity=Severity.WARNING,
+    finds=Condition.FAILS_AT_BOOT | Condition.NOT_STARTED_AT_BOOT,
+)
 def corosync_masked(services: Services) -> Findings:
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
     if corosync is None or not corosync.masked:

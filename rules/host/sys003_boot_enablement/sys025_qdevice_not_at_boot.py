@@ -58,12 +58,12 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import is_enabled_command
 
 
-@rule("SYS025", severity=Severity.WARNING)
+@rule("SYS025", severity=Severity.WARNING, finds=Condition.FAILS_AT_BOOT)
 def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
     device = services.get("corosync-qdevice")
     daemons = (services.get("corosync"), services.get("pacemaker"))

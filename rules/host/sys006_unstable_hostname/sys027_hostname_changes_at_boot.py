@@ -34,13 +34,13 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import wrong_hostname_effect
 from .sys026_hostname_not_unique import DEFAULT_HOSTNAMES
 
 
-@rule("SYS027", severity=Severity.ERROR, layer="names")
+@rule("SYS027", severity=Severity.ERROR, layer="names", finds=Condition.CHANGES_AT_BOOT)
 def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -> Findings:
     current, stored = identity.hostname, identity.stored_hostname
     applied_at_boot = identity.systemd or not identity.container

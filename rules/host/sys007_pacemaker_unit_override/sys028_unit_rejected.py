@@ -37,12 +37,12 @@ Never.
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import cluster_units
 
 
-@rule("SYS028", severity=Severity.ERROR)
+@rule("SYS028", severity=Severity.ERROR, finds=Condition.FAILS_AT_BOOT)
 def unit_rejected(services: Services) -> Findings:
     for unit in cluster_units(services):
         if unit.refused and unit.active == "active":

@@ -36,12 +36,12 @@ from hadoctor.defect import StaleUnit
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import cluster_units
 
 
-@rule("SYS029", severity=Severity.WARNING)
+@rule("SYS029", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def unit_not_reloaded(services: Services) -> Findings:
     for unit in cluster_units(services):
         # `stale` means that the unit's files have changed since systemd read them.

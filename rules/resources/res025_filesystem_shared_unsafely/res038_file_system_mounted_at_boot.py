@@ -49,10 +49,10 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.host_files import FSTAB
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import double_mounts
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("RES038", severity=Severity.ERROR)
+@rule("RES038", severity=Severity.ERROR, finds=Condition.STARTS_OUTSIDE_CLUSTER)
 def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findings:
     for conflict in double_mounts(pacemaker, boot.mounts):
         unit = conflict.mount.unit

@@ -32,12 +32,17 @@ import re
 
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 UNSTABLE_NAME = r"/dev/(?:[sv]d[a-z]+|xvd[a-z]+|dm-|nvme)\w*|/dev/mapper/mpath[a-z]+\w*"
 
 
-@rule("FEN052", severity=Severity.WARNING, advice="use the name of the disk in /dev/disk/by-id")
+@rule(
+    "FEN052",
+    severity=Severity.WARNING,
+    advice="use the name of the disk in /dev/disk/by-id",
+    finds=Condition.CHANGES_AT_BOOT,
+)
 def sbd_disk_name_unstable(file: SbdFile) -> Findings:
     setting = file.sbd.get("SBD_DEVICE")
     # SBD supports at most three disks; FEN051 reports more.

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe.boot import boot_mounts
 from hadoctor.collect.probe.configuration import CIB_PATH
-from hadoctor.collect.probe.files import boot_mounts
 from hadoctor.collect.probe.firewall import boot_firewall
 from hadoctor.collect.probe.identity import AZURE_ASSET_TAG, cloud
 from hadoctor.collect.probe.systemd import _has_unread_drop_in, restarts

@@ -1,0 +1,251 @@
+"""`hadoctor plan --stop NODE`: recognises commands that stop a node, and examines the cluster for that."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from functools import reduce
+from itertools import groupby
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.cli.cluster_input import ClusterInput, cluster_of, most_reliable
+from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.options import Options
+from hadoctor.cli.terminal import showing_progress
+from hadoctor.command import sh
+from hadoctor.engine.registry import select_rules
+from hadoctor.engine.settings import Settings
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node.applications import Readiness
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import ReplicaReports
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.subject import Subject
+from hadoctor.finding import Severity
+from hadoctor.phrase import listed
+from hadoctor.scheduler.plan import ForecastPart
+from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT
+from hadoctor.scheduler.preview import has_status
+from hadoctor.scheduler.simulate import SchedulerError
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Member, Snapshots
+    from hadoctor.diagnosis.reboot import ExaminedNode
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.diagnosis.stop import StopPlan
+
+THIS_NODE, ALL_NODES = "", "--all"
+_NODES = r"(?P<nodes>(?: --all| \w[\w.-]*)*?)"
+_UNITS = r"(?: (?:pacemaker|corosync|corosync-qdevice)(?:\.service)?)"
+_STANDBY_COMMANDS = (
+    rf"pcs (?:node|cluster) standby{_NODES}",
+    rf"crm node standby{_NODES}(?: reboot| forever)?",
+    rf"crm_standby(?: (?:-N|--node){_NODES})? (?:-v|--update) (?:on|true)",
+)
+_STOP_COMMANDS = (
+    rf"(?:pcs|crm) cluster stop{_NODES}",
+    rf"crm cluster restart{_NODES}",
+    rf"systemctl (?:stop|restart)(?=.* (?:pacemaker|corosync(?!-))){_UNITS}+",
+    r"service (?:pacemaker|corosync) (?:stop|restart)",
+    r"(?:systemctl )?(?:reboot|poweroff|halt)|init [06]",
+    r"shutdown(?: -[rhHP]| --reboot| --poweroff| --halt| now| \+\d+)*",
+)
+"""The commands that stop a node in an orderly way. `reboot -f` and `pcs cluster kill` do not."""
+_PREFIX = r"(?:sudo )?(?:ssh (?:\w+@)?(?P<host>\w[\w.-]*) (?:sudo )?)?(?:(?:/usr)?/s?bin/)?"
+_IRRELEVANT_OPTION = r"-w|--wait(?:=\w+)?|--request-timeout=\w+|--no-block"
+MAX_LENGTH = 2000
+
+
+class StopRequest(NamedTuple):
+    nodes: tuple[str, ...]
+    """Names, `THIS_NODE` or `ALL_NODES`."""
+    only_standby: bool = False
+
+
+def read_stop_commands(text: str) -> StopRequest | None:
+    """Returns the nodes that a text stops or puts on standby; None if it does anything else."""
+    nodes: list[str] = []
+    only_standby = True
+    try:
+        commands = list(_split_commands(text)) if len(text) < MAX_LENGTH else []
+    except ValueError:
+        return None
+    for command in commands:
+        for pattern in (*_STANDBY_COMMANDS, *_STOP_COMMANDS):
+            if match := re.fullmatch(f"{_PREFIX}(?:{pattern})", command):
+                named = (match.groupdict().get("nodes") or "").split()
+                nodes += named or [match["host"] or THIS_NODE]
+                only_standby &= pattern in _STANDBY_COMMANDS
+                break
+        else:
+            return None
+    return StopRequest(tuple(nodes), only_standby) if nodes else None
+
+
+def _split_commands(text: str) -> Iterator[str]:
+    for line in text.splitlines():
+        lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
+        lexer.whitespace_split = True
+        for is_separator, group in groupby(lexer, lambda word: word in (";", "&&")):
+            words = [word for word in group if not re.fullmatch(_IRRELEVANT_OPTION, word)]
+            # For pcs, --force only skips its own check of quorum.
+            if not is_separator:
+                yield " ".join(word for word in words if word != "--force" or "pcs" not in words)
+
+
+def answer_stop(
+    names: Sequence[str],
+    options: Options,
+    against: Sequence[str],
+    on: Sequence[str] | None,
+    configurations: Sequence[Subject],
+) -> StopPlan:
+    """Returns whether the named nodes may be stopped. `configurations` are the subjects of `against` if
+    those are plain files. Ends the program if the cluster cannot be read."""
+    from hadoctor.diagnosis.stop import ExaminedCluster, plan_stop
+
+    diagnosis = None if configurations else _diagnose(options, on, against)
+    cluster = (
+        most_reliable(list(_views(diagnosis.snapshots)))
+        if diagnosis
+        else cluster_of(reduce(Facts.merged, (subject.facts for subject in configurations)))
+    )
+    hint = "" if against or on is not None else "; use --all, --on NODE or --against FILE"
+    if isinstance(cluster, Unknown):
+        fail(f"cannot read the cluster's configuration: {cluster.why}{hint}", Exit.INPUT)
+    shown = cluster.facts.get(ClusterState)
+    is_node = bool(diagnosis and not diagnosis.snapshots.pasted)
+    if not has_status(cluster.file) and (is_node or isinstance(shown, ClusterState)):
+        why = shown.why if isinstance(shown, Unknown) else "add the output of 'cibadmin --query'"
+        fail(f"the status of the cluster is missing: {why}{hint}", Exit.INPUT)
+    if cluster.live and isinstance(shown, Unknown):
+        fail(f"Pacemaker does not answer: {shown.why}{hint}", Exit.INPUT)
+    if not (cluster.pacemaker.is_complete and cluster.file.accepted):
+        fail("the input is not a whole, valid configuration; see 'hadoctor check'", Exit.INPUT)
+    try:
+        with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
+            situation = cluster.situation(scheduler)
+            state = cluster.state() or scheduler.current_state(situation.cib)[0]
+            if not has_status(cluster.file):
+                state = state._replace(dc=state.nodes[0].name, quorate=True)
+            nodes = _examined_nodes(diagnosis, state) if diagnosis else {}
+            aliases = _aliases(diagnosis.snapshots, state, on) if diagnosis else {}
+            leaving = [
+                *dict.fromkeys(node for name in names for node in _resolve(name, state, aliases))
+            ]
+            source = ("--on", ",".join(on)) if on else ("--all",)
+            facts = cluster.facts.with_({ClusterState: state})
+            examined = ExaminedCluster(
+                situation, state, facts, nodes, cluster.shell, cluster.live, source
+            )
+            plan = plan_stop(scheduler, examined, leaving)
+    except SchedulerError as error:
+        fail(str(error), Exit.INPUT)
+    if hint and plan.quorum and plan.unknown and not plan.objections:
+        words = [f"--stop={node}" for node in leaving]
+        return plan._replace(next_command=sh("hadoctor plan {} --all", words))
+    return plan
+
+
+def is_safe(part: ForecastPart) -> bool:
+    """Returns whether a part of a forecast says yes to a stop, with or without moves."""
+    from hadoctor.diagnosis.stop import StopAnswer, StopPlan
+
+    return isinstance(part, StopPlan) and part.answer <= StopAnswer.MOVES
+
+
+def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
+    from hadoctor.cli.observe import Collector
+
+    collector = Collector(options, on, against)
+    # A fault that the settings hide from reports would still take a service down.
+    collector.rules, collector.settings = select_rules(), Settings()
+    return collector.poll(progress=True)
+
+
+def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
+    """Yields the cluster as each node sees it, with what all of them know about the replicas."""
+    routes = {result.name: result.route for result in snapshots.node_results}
+    times = {origin.node: origin.collected_at for origin in snapshots.origins if origin.used}
+    answers = (member.facts.get(ReplicaReports) for member in snapshots.members)
+    replicas = ReplicaReports().combined(
+        [answer for answer in answers if isinstance(answer, ReplicaReports)]
+    )
+    for member in snapshots.members:
+        view = cluster_of(member.facts.with_({ReplicaReports: replicas}), times.get(member.name, 0))
+        route = None if snapshots.local_member else routes.get(member.name)
+        yield view if isinstance(view, Unknown) else view._replace(live=snapshots.live, route=route)
+
+
+def _examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, ExaminedNode]:
+    from hadoctor.diagnosis.reboot import ExaminedNode
+
+    snapshots = diagnosis.snapshots
+    why = "the input does not show the host"
+    if snapshots.live:
+        why = "that needs --all" if snapshots.is_local_only else "it was not examined"
+    reasons = {node.name: why for node in state.nodes}
+    for host in snapshots.unreachable:
+        reasons[_match(host.name, state) or host.name] = f"it cannot be reached ({host.why})"
+    nodes = {name: ExaminedNode(name, Facts({}), (), reason) for name, reason in reasons.items()}
+    for member in snapshots.members:
+        findings = tuple(
+            reported
+            for reported in diagnosis.report.findings
+            if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
+        )
+        name, readiness = _pacemaker_name(member, state), member.facts.get(Readiness)
+        has_failed = snapshots.node_results and isinstance(readiness, Unknown)
+        reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
+        nodes[name] = ExaminedNode(name, member.facts, findings, reason)
+    return nodes
+
+
+def _pacemaker_name(member: Member, state: ClusterState) -> str:
+    """Returns Pacemaker's name for a host. The node ID only counts if the host's name says nothing, as a
+    corosync with the wrong file claims the ID of another node."""
+    running = member.facts.get(RunningMap)
+    by_id = state.name_of(running.local_nodeid) if isinstance(running, RunningMap) else None
+    return _match(member.name, state) or by_id or member.name
+
+
+def _aliases(snapshots: Snapshots, state: ClusterState, on: Sequence[str] | None) -> dict[str, str]:
+    """Returns Pacemaker's name for each host, and for `THIS_NODE` if the command line singles one out."""
+    aliases = {member.name: _pacemaker_name(member, state) for member in snapshots.members}
+    if on:
+        results = snapshots.node_results
+        here = [
+            result.name
+            for result in results
+            if [*on] in ([result.name], [result.route.destination])
+        ]
+    else:
+        here = [snapshots.local_member] if snapshots.local_member else [*aliases]
+    is_known = len(here) == 1 and not snapshots.pasted
+    return aliases | ({THIS_NODE: aliases[here[0]]} if is_known else {})
+
+
+def _match(name: str, state: ClusterState) -> str:
+    """Returns the only node with this name, with or without its domain; empty if there is none."""
+    names, wanted = [node.name for node in state.nodes], name.lower()
+    matches = [node for node in names if node.lower() == wanted] or [
+        node
+        for node in names
+        if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
+    ]
+    return matches[0] if len(matches) == 1 else ""
+
+
+def _resolve(name: str, state: ClusterState, aliases: Mapping[str, str]) -> list[str]:
+    members = [node.name for node in state.nodes if node.type == "member"]
+    if name == ALL_NODES:
+        return members
+    node = _match(name, state) or aliases.get(name, "")
+    if node in members:
+        return [node]
+    if name == THIS_NODE:
+        fail(f"name the node with --stop NODE; the cluster has {listed(members)}", Exit.INPUT)
+    if _match(name, state):
+        fail(f"{node} is a remote or guest node, whose stop cannot be predicted", Exit.INPUT)
+    return fail(f"there is no node {name!r}; the cluster has {listed(members)}", Exit.INPUT)

@@ -1,0 +1,150 @@
+"""Probes for what a node has stored for its next boot, and how that differs from what is in effect."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.probe.configuration import read_corosync_conf
+from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.routes import IFUPDOWN_CONF, own_interfaces
+from hadoctor.collect.probe.tasks import file_excerpts
+from hadoctor.collect.probe.world import Mounts, World, is_absent
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.host import BootMounts, NextBoot
+from hadoctor.facts.node.network import Sockets
+from hadoctor.model import host_files
+from hadoctor.model.address import parse
+
+# Reads fstab, and the links that enable mount units.
+
+UNIT_FOLDER = "/etc/systemd/system"
+_DEPENDENCY_SUFFIXES = (".wants", ".requires")
+_MOUNT_SUFFIXES = (".mount", ".automount")
+
+
+def boot_mounts(world: World) -> BootMounts | Unknown:
+    data = world.read(host_files.FSTAB, 1 << 20)
+    if isinstance(data, Unknown):
+        return data
+    lines = host_files.read_fstab(data.decode("utf-8", "replace"))
+    units = dict.fromkeys(_enabled_mount_units(optional(world)))
+    return BootMounts((*lines, *map(host_files.mount_of_unit, units)))
+
+
+def _enabled_mount_units(world: World) -> Iterator[str]:
+    folders = world.names(UNIT_FOLDER)
+    if isinstance(folders, Unknown):
+        return
+    for names in world.listings(
+        [f"{UNIT_FOLDER}/{folder}" for folder in folders if folder.endswith(_DEPENDENCY_SUFFIXES)]
+    ):
+        for name in () if isinstance(names, Unknown) else names:
+            # The unit of / is `-.mount`. It is left out because it begins with a dash, and a command would
+            # take it for an option.
+            if name.endswith(_MOUNT_SUFFIXES) and not name.startswith("-"):
+                yield name
+
+
+# Compares addresses, mounts and files with what is stored.
+
+_NETWORK_FILES = {
+    f"{IFUPDOWN_CONF}.d": r"[\w-]+(\.cfg|\.conf)?",
+    "/etc/netplan": r".*\.yaml",
+    "/etc/systemd/network": r".*\.network",
+    "/etc/NetworkManager/system-connections": r"[^.~]+|.*\.nmconnection",
+    "/etc/sysconfig/network-scripts": r"ifcfg-[\w:-]+(\.\d+)?",
+    "/etc/sysconfig/network": r"ifcfg-[\w:-]+(\.\d+)?",
+}
+"""The folders of the programs that set up the network, with the names of the files that they read."""
+_ADDRESS_LINE = rb"^[^#;\n]{0,80}(?:addr|- )[^#\n]{0,300}"
+"""Matches the lines that can set an address. The others may have secrets, and stay on the node."""
+_DATA_FILE_SYSTEMS = ("ext", "xfs", "nfs", "cifs", "tmpfs")
+_SYSTEM_FOLDERS = re.compile(r"/|/(?:dev|proc|run|sys|tmp)(?:/.*)?")
+_DAEMONS = {"corosync": "corosync", "pacemakerd": "pacemaker"}
+"""The unit of each process."""
+
+
+def next_boot(world: World) -> NextBoot | Unknown:
+    stored, mounted = boot_mounts(world), world.measure(Mounts)
+    if isinstance(stored, Unknown) and stored.kind is not Missing.NO_FILE:
+        return stored
+    if isinstance(mounted, Unknown):
+        return mounted
+    processes = world.processes(tuple(_DAEMONS))
+    if isinstance(processes, Unknown):
+        return processes
+    mounts = () if isinstance(stored, Unknown) else stored.mounts
+    started = {_DAEMONS[process.name]: process.started for process in processes}
+    conf = read_corosync_conf(world)
+    key = (None if isinstance(conf, Unknown) else conf.text("totem.keyfile")) or AUTHKEY
+    return NextBoot(
+        _unstored_addresses(world),
+        tuple(
+            mount
+            for mount in mounts
+            if mount.is_required and mount.device_path and is_absent(world, mount.device_path)
+            # Without udev, a disk that is in use has no link for its UUID or label either.
+            if mount.directory not in mounted.types or not is_absent(world, "/dev/disk")
+        ),
+        tuple(
+            folder
+            for folder, kind in mounted.types.items()
+            if kind.startswith(_DATA_FILE_SYSTEMS) and not _SYSTEM_FOLDERS.fullmatch(folder)
+            if not any(host_files.is_same_directory(folder, mount.directory) for mount in mounts)
+        ),
+        key if _is_newer(world, [key], started.get("corosync")) else "",
+        tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
+    )
+
+
+def _drop_ins(world: World, unit: str) -> list[str]:
+    folder = f"{UNIT_FOLDER}/{unit}.service.d"
+    names = world.names(folder)
+    return [] if isinstance(names, Unknown) else [f"{folder}/{name}" for name in names]
+
+
+def _is_newer(world: World, paths: list[str], started: float | None) -> bool:
+    """Returns whether a file was written after the start of a process, which is known to a second."""
+    if not (paths and started):
+        return False
+    states = (state for state in world.stats(paths) if not isinstance(state, Unknown))
+    return any(state.modified > started + 1 for state in states)
+
+
+def _unstored_addresses(world: World) -> tuple[str, ...] | None:
+    """Returns corosync's fixed addresses that no network configuration has; None if that is unknown."""
+    interfaces, sockets, conf = (
+        own_interfaces(world),
+        world.measure(Sockets),
+        read_corosync_conf(world),
+    )
+    if isinstance(interfaces, Unknown) or isinstance(sockets, Unknown) or isinstance(conf, Unknown):
+        return None
+    # The sockets show the addresses if the nodelist has names.
+    used = {parse(socket.address) for socket in sockets.udp if socket.process == "corosync"}
+    used |= {parse(entry.text) for node in conf.nodes for entry in node.addresses.values()}
+    own = [address for address in interfaces.addresses if address.literal in used]
+    paths = [IFUPDOWN_CONF]
+    for folder, names in zip(_NETWORK_FILES, world.listings([*_NETWORK_FILES]), strict=True):
+        for name in () if isinstance(names, Unknown) else names:
+            if re.fullmatch(_NETWORK_FILES[folder], name):
+                paths.append(f"{folder}/{name}")
+    texts = world.on_node(file_excerpts, paths[:200], 1 << 18, _ADDRESS_LINE)
+    if isinstance(texts, Unknown) or not (own and texts):
+        return None
+    words = re.findall(r"[\da-fA-F:.]{3,45}", b"\n".join(texts.values()).decode("latin-1"))
+    stored = set(map(parse, words))
+    return tuple(
+        str(address.literal)
+        for address in own
+        if not (address.dynamic or address.literal in stored)
+    )
+
+
+PROBES = (
+    Probe(BootMounts, "mounts at boot", boot_mounts, in_bundle=True),
+    Probe(NextBoot, "next boot", next_boot),
+)
+READS = (host_files.FSTAB,)

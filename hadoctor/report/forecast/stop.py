@@ -1,0 +1,189 @@
+"""The part of a forecast that says whether nodes may be stopped."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.diagnosis.reboot import Reboot
+from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
+from hadoctor.phrase import listed, quoted
+from hadoctor.report.forecast import code_span, table
+from hadoctor.report.text import HANG, Piece, printable
+
+MAX_LISTED = 5
+"""How many reasons, or names in a row, are shown without -v."""
+Row = tuple[str, str, str]
+"""A label, a style and a text."""
+_ACTIONS = {
+    "move": ("move", "{} to {}"),
+    "promote": ("promote", "{} on {}"),
+    "restart": ("restart", "{} on {}"),
+    "continue": ("still up", "{} on {}"),
+    "down": ("down", "{}"),
+    "unmanaged": ("not moved", "{}"),
+}
+"""The label of each action, and the template for the resources and the nodes."""
+_STYLES = {True: "good", False: "error", None: "warning"}
+
+
+def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
+    style = {StopAnswer.UNSAFE: "error", StopAnswer.UNKNOWN: "warning"}.get(plan.answer, "good")
+    yield [HANG, (style, printable(_headline(plan)))]
+    reasons = plan.objections or plan.unknown
+    for reason in reasons if verbose else reasons[:MAX_LISTED]:
+        yield [("", "  - "), HANG, ("", printable(reason))]
+    if reasons[MAX_LISTED:] and not verbose:
+        yield [("dim", f"  and {len(reasons) - MAX_LISTED} more (-v shows them)")]
+    if rows := list(_rows(plan, verbose)):
+        yield []
+    for label, style, text in rows:
+        yield [(style, f"  {label:13}"), HANG, ("", printable(text))]
+    for title, commands in _procedures(plan):
+        yield from ([], [("path", printable(title))])
+        for command in commands:
+            yield [("", f"  $ {printable(_command_line(command))}")]
+
+
+def markdown(plan: StopPlan) -> Iterator[str]:
+    yield from (code_span(_headline(plan)), "")
+    yield from (f"* {code_span(reason)}" for reason in plan.objections or plan.unknown)
+    if rows := [(label, code_span(text)) for label, _, text in _rows(plan, verbose=True)]:
+        yield from ("", *table(("", "prediction"), rows))
+    for title, commands in _procedures(plan):
+        yield from ("", title.capitalize(), "")
+        yield from (f"1. {code_span(_command_line(command))}" for command in commands)
+
+
+def document(plan: StopPlan) -> dict[str, object]:
+    return {
+        "outcome": plan.outcome.word,
+        "answer": plan.answer.name.lower(),
+        "nodes": plan.nodes,
+        "live": plan.live,
+        "objections": plan.objections,
+        "unknown": plan.unknown,
+        "quorum": plan.quorum.quorate if plan.quorum else None,
+        "fencing": plan.can_fence,
+        "resources": [
+            {
+                "resource": change.resource,
+                "action": change.action,
+                "nodes": change.nodes,
+                "can_take_over": change.can_take_over,
+                "replica_current": change.replica_current,
+            }
+            for change in plan.changes
+        ],
+        "reboot": [
+            {
+                "node": reboot.node,
+                "comes_back": reboot.comes_back,
+                "obstacles": (*reboot.dangers, *reboot.obstacles),
+                "doubts": reboot.doubts,
+                "not_checked": reboot.unchecked,
+            }
+            for reboot in plan.reboots
+        ],
+        "moves_back": [move.resource for move in plan.moves_back],
+        "notes": _notes(plan),
+        "not_checked": plan.unchecked,
+        "assumed": plan.assumed,
+        "commands": {
+            name: [{"command": command, "node": node or None} for command, node in commands]
+            for name, commands in (("stop", plan.stop_commands), ("return", plan.return_commands))
+        },
+    }
+
+
+def _headline(plan: StopPlan) -> str:
+    nodes = listed(plan.nodes)
+    if plan.answer is StopAnswer.UNSAFE:
+        return f"no: do not stop {nodes} now"
+    if plan.answer is StopAnswer.UNKNOWN:
+        return f"cannot tell whether {nodes} may be stopped"
+    text = "yes, with these moves" if plan.answer is StopAnswer.MOVES else "yes"
+    text += f": {nodes} may be stopped" + ("" if plan.live else ", as far as the input shows")
+    stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
+    return f"{text}; but {listed(stuck)} will need help after a reboot" if stuck else text
+
+
+def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
+    if plan.quorum is None:
+        return
+    quorate, votes = plan.quorum
+    yield (
+        "quorum",
+        _STYLES[quorate],
+        ("holds" if quorate else "is lost") + f": {votes}" * bool(votes),
+    )
+    yield "fencing", _STYLES[plan.can_fence], plan.fencing
+    yield from _resource_rows(plan.changes, len(plan.changes) if verbose else MAX_LISTED)
+    for reboot in plan.reboots:
+        yield from _reboot_rows(reboot)
+    if plan.answer is not StopAnswer.UNSAFE:
+        if names := [move.resource for move in plan.moves_back]:
+            yield (
+                "on return",
+                "warning",
+                f"{quoted(names)} will move back, with another short outage",
+            )
+        yield from (("note", "note", note) for note in _notes(plan))
+        yield from (("not checked", "warning", why) for why in plan.unchecked)
+    yield from (("assumes", "dim", assumption) for assumption in plan.assumed)
+
+
+def _notes(plan: StopPlan) -> list[str]:
+    at_boot = (f"{reboot.node}: {note}" for reboot in plan.reboots for note in reboot.notes)
+    return [*plan.notes, *at_boot]
+
+
+def _resource_rows(changes: Sequence[ResourceChange], most: int) -> Iterator[Row]:
+    """Yields one row for all resources to which the same happens."""
+    alike: dict[object, list[ResourceChange]] = {}
+    for change in changes:
+        key = change.action, change.nodes, change.can_take_over, change.replica_current
+        alike.setdefault(key, []).append(change)
+    for group in alike.values():
+        first = group[0]
+        label, template = _ACTIONS[first.action]
+        text = template.format(
+            quoted([change.resource for change in group], most), listed(first.nodes)
+        )
+        yield label, _STYLES[first.can_take_over], text + _evidence(first)
+    if not changes:
+        yield "resources", "good", "nothing moves or stops"
+
+
+def _evidence(change: ResourceChange) -> str:
+    if change.obstacles:
+        return ", which cannot take over"
+    if change.action in ("down", "unmanaged", "continue"):
+        return ""
+    if change.unknown:
+        return " (not checked)"
+    return ", whose replica is current" if change.replica_current else ", which passes the checks"
+
+
+def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
+    if reboot.comes_back:
+        text = "comes back by itself (units, firewall, addresses, mounts, files)"
+    elif reboot.comes_back is False:
+        text = "does not come back as it is now"
+    else:
+        text = "may not come back by itself" if reboot.doubts else "was not fully checked"
+    yield "reboot", _STYLES[reboot.comes_back], f"{reboot.node} {text}"
+    yield from (("", "", f"- {why}") for why in (*reboot.obstacles, *reboot.doubts))
+    prefix = "not checked: " if reboot.obstacles or reboot.doubts or reboot.dangers else ""
+    yield from (("", "", f"- {prefix}{why}") for why in reboot.unchecked)
+
+
+def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
+    if plan.stop_commands:
+        yield "before the work:", plan.stop_commands
+        yield "afterwards:", plan.return_commands
+    elif plan.next_command:
+        yield "next:", [StopCommand(plan.next_command)]
+
+
+def _command_line(command: StopCommand) -> str:
+    return f"{command.command}    # on {command.node}" if command.node else command.command

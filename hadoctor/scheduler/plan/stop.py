@@ -1,0 +1,138 @@
+"""Predicts an orderly stop of nodes: the quorum that is left, and where each resource goes.
+
+Unlike a lost node, a node that stops hands its resources over while it still votes, and is not fenced."""
+
+from __future__ import annotations
+
+import xml.etree.ElementTree as ET
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.replication import score_attribute
+from hadoctor.facts.node.running import QuorumState
+from hadoctor.model.corosync import Corosync
+from hadoctor.scheduler import status
+from hadoctor.scheduler.moves import (
+    ActiveNodes,
+    DownResource,
+    Move,
+    StoppedResources,
+    active_nodes,
+    explain_stopped,
+    find_moves,
+    find_stopped,
+)
+from hadoctor.scheduler.preview import Situation, settle
+from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.transition import Transition
+from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_after_loss
+from hadoctor.scheduler.why.search import find_reasons
+
+_INTERRUPTING_TASKS = ("restart", "recover", "stop", "demote", "re-promote")
+
+
+class Handover(NamedTuple):
+    """What the scheduler does with the resources when nodes stop."""
+
+    before: dict[str, ActiveNodes]
+    after: dict[str, ActiveNodes]
+    stopped: StoppedResources
+    down: tuple[DownResource, ...]
+    """The resources of `stopped` with the reasons. A group stands for its members."""
+    unmoved: frozenset[str]
+    """The resources that the cluster leaves on the nodes, as it does not manage them."""
+    restarted: frozenset[str]
+    """The resources that are interrupted on other nodes, because they depend on one that moves."""
+    fenced: frozenset[str]
+    settles: bool
+    moves_back: tuple[Move, ...]
+    """The moves that follow when the nodes return."""
+
+
+def quorum_after_stop(facts: Facts, cluster: ClusterState, nodes: Sequence[str]) -> RemainingQuorum:
+    """Returns whether the other members keep quorum.
+
+    The running corosync decides if it was asked: it knows whether the quorum device votes, and counts
+    nodes on which only Pacemaker is stopped."""
+    members = [node for node in cluster.nodes if node.type == "member"]
+    gone = [node for node in members if node.name in nodes or not node.online]
+    conf, state = facts.get(Corosync), facts.get(QuorumState)
+    corosync = conf if isinstance(conf, Corosync) else None
+    first, *others = (node.name for node in gone)
+    by_file = quorum_after_loss(first, len(members), corosync, others)
+    if not isinstance(state, QuorumState) or not state.voters:
+        return by_file
+    leaving = {node.id for node in members if node.name in nodes}
+    staying = [voter for voter in state.voters if voter.nodeid and str(voter.nodeid) not in leaving]
+    votes = sum(voter.votes for voter in staying)
+    votes += min((state.device_votes_for(voter.nodeid) for voter in staying), default=0)
+    is_tied = "AutoTieBreaker" in state.flags and 2 * votes == state.expected
+    if is_tied and corosync and by_file.quorate:
+        return RemainingQuorum(True, f"{votes} of {state.expected} votes, with the tie breaker")
+    counted = f"{votes} of {state.expected} votes, {state.quorum} needed"
+    return RemainingQuorum(votes >= state.quorum, counted)
+
+
+def predict_handover(
+    scheduler: Scheduler,
+    situation: Situation,
+    cluster: ClusterState,
+    nodes: Sequence[str],
+    *,
+    quorate: bool,
+) -> Handover:
+    """Simulates the stop and the return of nodes. `quorate` says whether the others keep quorum."""
+    pacemaker, cib = situation.pacemaker, situation.cib
+    for node in nodes:
+        cib = status.with_standby(cib, node)
+    emptied = after = settle(scheduler, cib)
+    before, left = (active_nodes(state, pacemaker) for state in (cluster, emptied.state))
+    unmoved = frozenset(id_ for id_, place in left.items() if {*place.nodes} & {*nodes})
+    offline = _with_nodes_offline(emptied.cib, nodes)
+    if not quorate:
+        after = settle(scheduler, offline, options=["--quorum=false"])
+    stopped = find_stopped(cluster, after.state, pacemaker)
+    down = explain_stopped(
+        stopped,
+        after.state,
+        pacemaker,
+        lambda questions: find_reasons(
+            scheduler, situation._replace(cib=offline), questions, nodes[0]
+        ),
+        "" if quorate else "the cluster has no quorum",
+    )
+    has_moved = not stopped and find_moves(cluster, emptied.state, pacemaker)
+    return Handover(
+        before,
+        active_nodes(after.state, pacemaker),
+        stopped,
+        down,
+        unmoved,
+        frozenset(
+            without_instance_number(action.resource)
+            for action in emptied.actions
+            if action.task in _INTERRUPTING_TASKS and action.node not in nodes
+        ),
+        emptied.fenced | after.fenced,
+        emptied.finished,
+        _moves_back(scheduler, situation, emptied, nodes) if has_moved else (),
+    )
+
+
+def _with_nodes_offline(cib: bytes, nodes: Collection[str]) -> bytes:
+    root = ET.fromstring(cib)
+    for state in status.node_states(root, nodes):
+        status.mark_fenced(state)
+    return ET.tostring(root)
+
+
+def _moves_back(
+    scheduler: Scheduler, situation: Situation, emptied: Transition, nodes: Sequence[str]
+) -> tuple[Move, ...]:
+    # A former primary returns as a replica, without its old promotion score.
+    scores = (score_attribute(resource.id) for resource in situation.pacemaker.primitives)
+    cib = status.without_attributes(emptied.cib, nodes, {status.STANDBY, *scores}.__contains__)
+    moves = find_moves(emptied.state, settle(scheduler, cib).state, situation.pacemaker)
+    return tuple(move for move in moves if move.origin)
