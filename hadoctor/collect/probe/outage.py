@@ -467,12 +467,13 @@ def service_ports(
                 ports = local[resource.id].ports_at(str(ip.address))
             else:
                 entry = service_of(resource)
-                ports = [*map(int, entry.ports)] or _configured_ports(world, entry)
+                ports = [*map(int, entry.ports)] or configured_ports(world, entry)
             for port in [port for port in ports if 0 < port < 65536][:PORTS_MAX]:
                 yield ProbedAddress(resource.id, ip.address, port, ip.resource)
 
 
-def _configured_ports(world: World, entry: ServiceEntry) -> list[int]:
+def configured_ports(world: World, entry: ServiceEntry) -> list[int]:
+    """Returns the ports in the `listen` and `bind` settings of a service's configuration files."""
     paths: list[str] = []
     for pattern in (*entry.config, *entry.includes) if entry.processes else ():
         folder, _, name = pattern.rpartition("/")
