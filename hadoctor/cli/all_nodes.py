@@ -16,13 +16,23 @@ from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 
+class NoNodeAnswers(SystemExit):
+    """The exit if no node can be examined. Callers that expect nodes to reboot catch it."""
+
+    def __init__(self, unreachable: Sequence[Unreachable]) -> None:
+        super().__init__(Exit.INPUT)
+        self.unreachable = unreachable
+
+
 def poll_all_nodes(
     on: Sequence[str],
     meanwhile: Callable[[], object] = lambda: None,
     poll: NodeCollector | None = None,
     earlier: Sequence[NodeResult] = (),
+    *,
+    quiet: bool = False,
 ) -> Survey:
-    """Polls all nodes over ssh. Ends the program if no node answers.
+    """Polls all nodes over ssh. Ends the program if no node answers, and says why unless `quiet`.
 
     `on` has the values of --on, and is empty for --all. `meanwhile` is called once, while ssh connects.
     `poll` collects the facts of one node, by default with all probes. `earlier` has the results of a previous
@@ -39,8 +49,9 @@ def poll_all_nodes(
     with showing_progress("waiting for the nodes"), counting_progress() as advance:
         node_survey = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
     if not node_survey.node_results:
-        say_unreachable(node_survey.unreachable)
-        sys.exit(Exit.INPUT)
+        if not quiet:
+            say_unreachable(node_survey.unreachable)
+        raise NoNodeAnswers(node_survey.unreachable)
     return node_survey
 
 

@@ -12,8 +12,9 @@ from typing import Annotated, NoReturn
 
 import typer
 
+from hadoctor import __version__
 from hadoctor.cli.check import exit_code, parse_outputs
-from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
@@ -37,11 +38,16 @@ from hadoctor.cli.options import (
     with_diagnosis_paths,
 )
 from hadoctor.cli.output import write_outputs, write_report
-from hadoctor.engine import Report
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.engine import Report, Wait
+from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
 from hadoctor.repair.step import Disruption
 from hadoctor.report.gaps import unchecked_by_node
+from hadoctor.report.monitoring import PluginState, state, wait_lines
+from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
+from hadoctor.target import DEFAULTS
 
 ALLOW_CHOICES = {
     disruption.word: disruption
@@ -130,6 +136,17 @@ def diagnose(
     watch: Annotated[
         bool, typer.Option("--watch", help="Repeat until Ctrl-C, and show what changes.")
     ] = False,
+    wait: Annotated[
+        int | None,
+        typer.Option(
+            "--wait",
+            metavar="SECONDS",
+            min=0,
+            max=86400,
+            help="Wait this long until the cluster is healthy and idle, and its replicas are current."
+            " Only that decides the exit code.",
+        ),
+    ] = None,
     interval: Annotated[
         int | None,
         typer.Option(
@@ -137,7 +154,7 @@ def diagnose(
             metavar="SECONDS",
             min=1,
             max=86400,
-            help="With --watch: the pause between two checks (default: 5).",
+            help="The pause between two checks of --watch (default: 5) or --wait (2).",
         ),
     ] = None,
     format_: Format = DEFAULT_OPTIONS.format,
@@ -178,7 +195,8 @@ def diagnose(
     warn_ineffective(
         {
             "--yes with --dry-run": fix and yes and dry_run,
-            "--interval without --watch": bool(interval) and not watch,
+            "--interval without --watch": bool(interval) and not watch and wait is None,
+            "--fail-on with --wait": wait is not None and fail_on != DEFAULT_OPTIONS.fail_on,
             "--probe with files": probe and bool(bundles),
         }
     )
@@ -186,6 +204,8 @@ def diagnose(
         fail(
             "--watch observes live nodes, and cannot be combined with --fix or bundles", Exit.USAGE
         )
+    if wait is not None and (fix or watch or bundles or compare is not None):
+        fail("--wait cannot be combined with --fix, --watch, --compare or files", Exit.USAGE)
     if compare is not None and (fix or watch):
         fail("--compare cannot be combined with --fix or --watch", Exit.USAGE)
     if open_ and watch:
@@ -210,6 +230,8 @@ def diagnose(
     nodes = on or ([] if all_ else None)
     if watch:
         run_watch(options, nodes, interval or DEFAULT_INTERVAL)
+    if wait is not None:
+        run_wait(options, nodes, wait, interval or WAIT_INTERVAL)
     from hadoctor.cli.observe import run_diagnose
 
     run_diagnose(options, nodes, bundles or (), compare)
@@ -219,6 +241,76 @@ def _parse_disruption(word: str) -> Disruption:
     if word.strip() not in ALLOW_CHOICES:
         fail(f"--allow takes {', '.join(ALLOW_CHOICES)}, not {word!r}", Exit.USAGE)
     return ALLOW_CHOICES[word.strip()]
+
+
+# `hadoctor diagnose --wait`: diagnoses until the cluster is ready for the next step of planned work.
+
+WAIT_INTERVAL = 2.0
+
+
+def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval: float) -> NoReturn:
+    """Diagnoses until nothing is missing or `limit` seconds have passed, and reports the last diagnosis."""
+    destinations = parse_outputs(options)
+    collector = Collector(options, on, account=True, waiting=True)
+    # `main` has turned the garbage collector off, which only suits a short run.
+    gc.enable()
+    result, wait = _wait_until_ready(collector, limit, interval)
+    report = (result if isinstance(result, Report) else result.report)._replace(wait=wait)
+    result = report if isinstance(result, Report) else result._replace(report=report)
+    # For people, the diagnosis only serves to explain what is missing.
+    explains = isinstance(result, Diagnosis) and any(
+        not unmet.awaits_monitor for unmet in wait.missing
+    )
+    if options.format != "human" or options.verbose or explains:
+        write_report(result, options, sys.stdout)
+    if options.format == "human":
+        print_text("\n".join(map(printable, wait_lines(report, wait))), sys.stdout)
+    elif options.format not in ("json", "json-lines", "nagios"):
+        say(list(wait_lines(report, wait)))
+    write_outputs(result, options, destinations)
+    # The plugin's states OK and UNKNOWN have the same numbers as the exit codes CLEAN and INPUT.
+    status = state(report)
+    is_plugin = options.format == "nagios"
+    sys.exit(Exit.FINDINGS if status is PluginState.CRITICAL and not is_plugin else int(status))
+
+
+def _wait_until_ready(
+    collector: Collector, limit: float, interval: float
+) -> tuple[Diagnosis | Report, Wait]:
+    """Returns the last diagnosis, or a bare report if no node answered. A check that has begun is finished,
+    even after the limit."""
+    from hadoctor.cli.all_nodes import NoNodeAnswers
+    from hadoctor.diagnosis import monitoring
+
+    start, shown = time.monotonic(), ""
+    steady_since: float | None = None
+    primaries: dict[str, list[str]] = {}
+    while True:
+        began = time.monotonic()
+        result: Diagnosis | Report
+        try:
+            result = diagnosis = collector.poll(progress=True)
+        except NoNodeAnswers as error:
+            hosts = tuple(Input(host.name, "node", host.why) for host in error.unreachable)
+            result = Report(__version__, DEFAULTS, hosts, (), (), (), 0, 0, ())
+            missing = tuple(map(monitoring.unreachable_node, error.unreachable))
+            unchecked: tuple[str, ...] = ()
+        else:
+            # What an agent has said about the replicas of another primary no longer counts.
+            earlier, primaries = primaries, monitoring.primaries(diagnosis.snapshots)
+            if steady_since is None or primaries != earlier:
+                steady_since = time.monotonic()
+            missing = monitoring.unmet_conditions(diagnosis, max(0, began - steady_since))
+            unchecked = tuple(monitoring.unchecked_parts(diagnosis.snapshots))
+        waited = time.monotonic() - start
+        if not missing or waited >= limit:
+            return result, Wait(waited, missing, unchecked)
+        if not missing[0].awaits_monitor:
+            steady_since = None
+        if sys.stderr.isatty() and shown != missing[0].condition:
+            shown = missing[0].condition
+            say(f"waiting: {missing[0].text}")
+        time.sleep(min(interval, limit - waited))
 
 
 # `hadoctor diagnose --watch`: diagnoses until it is interrupted, and shows what changes.

@@ -28,6 +28,7 @@ from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
+    from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.survey import NodeResult
     from hadoctor.collect.remote.world import Remote
     from hadoctor.collect.snapshots import Snapshots
@@ -41,7 +42,7 @@ class Collector:
     `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
     node. With `account`, the report also gets an account of what has happened and what the cluster is doing
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
-    that."""
+    that. With `waiting`, it also asks what only --wait needs."""
 
     def __init__(
         self,
@@ -50,8 +51,10 @@ class Collector:
         bundles: Sequence[str] = (),
         *,
         account: bool = False,
+        waiting: bool = False,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
+        self.waiting = waiting
         config, self.rules = load_config_and_rules(options)
         self.settings = config.settings()
 
@@ -115,6 +118,15 @@ class Collector:
         for module in ("diagnosis.run", "collect.inputs.snapshot", "report.diagnosis"):
             import_module(f"hadoctor.{module}")
 
+    def _with_account(self, world: World, node: NodeSnapshot) -> NodeSnapshot:
+        """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
+        node = with_recent_log(world, node)
+        if not self.waiting:
+            return node
+        from hadoctor.collect.probe.settled import with_settled_state
+
+        return with_settled_state(world, node)
+
     def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import probe_node
@@ -132,7 +144,7 @@ class Collector:
                 probed = run_probes()
         if self.account:
             with showing_progress("reading the logs"):
-                probed = probed._replace(node=with_recent_log(world, probed.node))
+                probed = probed._replace(node=self._with_account(world, probed.node))
         if thorough:
             from hadoctor.collect.probe.inventory import with_inventory
 
@@ -151,9 +163,9 @@ class Collector:
 
         def poll(world: Remote) -> NodeSnapshot:
             node = run_all_probes(world, thorough=thorough)
-            return with_recent_log(world, node) if self.account else node
+            return self._with_account(world, node) if self.account else node
 
-        survey = poll_all_nodes(on, self._preload, poll, earlier)
+        survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.waiting)
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.snapshots import Snapshots, make_member
 

@@ -126,6 +126,15 @@ def write_report(
         (json.render_json if options.format == "json" else render_json_lines)(
             report, stream, diagnosis
         )
+    elif options.format == "prometheus" and diagnosis:
+        from hadoctor.diagnosis.monitoring import survival
+        from hadoctor.report.monitoring import render_prometheus
+
+        render_prometheus(report, stream, survival(diagnosis))
+    elif report.planned and options.format not in ("json", "json-lines", "nagios"):
+        from hadoctor.report.monitoring import with_origins_in_messages
+
+        renderer(options.format)(with_origins_in_messages(report), stream)
     else:
         renderer(options.format)(report, stream)
     if report.upgrade and options.format == "human":

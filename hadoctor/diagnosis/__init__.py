@@ -11,4 +11,5 @@
   nodes, which `compare` finds.
 * `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.
 * `good_day` compares nodes with facts that were saved while they were healthy.
+* `monitoring` says whether the cluster is ready after planned work, and would survive the loss of a node.
 * `history/` reconstructs past incidents from the logs."""

@@ -7,19 +7,22 @@ purpose, such as standby, and its `Origin` says who set it and when."""
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.snapshots import Snapshots
+from hadoctor.collect.snapshots import Roster, Snapshots
 from hadoctor.defect import STOP_INTENTS, Intent
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, count_urgent, is_current_problem
-from hadoctor.engine import Cause
+from hadoctor.engine import Cause, PlannedState
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.changes import Changes, Origin
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import timed_out
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Hint, HintKind, Reported
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 
 
@@ -108,12 +111,7 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
     """Yields a hint on the origin of each state in the finding that may be deliberate. There is none for a
     daemon that was not stopped in an orderly way."""
     for intent in reported.finding.intents:
-        known = [
-            (member.name, origin, changes.now)
-            for member in snapshots.members
-            if isinstance(changes := member.facts.get(Changes), Changes)
-            and (origin := changes.origin(intent))
-        ]
+        known = _known_origins(intent, snapshots)
         if intent in STOP_INTENTS.values():
             for name, origin, node_time in known:
                 if snapshots.is_local_only or name in reported.on:
@@ -125,16 +123,28 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
                         time=origin.time,
                     )
         elif known:
-            # Prefer an origin that names the user, and then the oldest one: a node that joined later knows
-            # less than one that saw the change. Each entry is (node, origin, current time on the node).
-            _, origin, node_time = min(
-                known, key=lambda entry: (not entry[1].user, entry[1].time - entry[2])
-            )
+            origin, node_time = _best_origin(known)
             yield Hint(
                 HintKind.ORIGIN, _describe_setting(intent, origin, node_time), time=origin.time
             )
         else:
             yield Hint(HintKind.ORIGIN, f"{intent.state}; it is not known who set it or when")
+
+
+def _known_origins(intent: Intent, snapshots: Snapshots) -> list[tuple[str, Origin, float]]:
+    """Returns each node that knows the origin of a state, with that origin and the node's current time."""
+    return [
+        (member.name, origin, changes.now)
+        for member in snapshots.members
+        if isinstance(changes := member.facts.get(Changes), Changes)
+        and (origin := changes.origin(intent))
+    ]
+
+
+def _best_origin(known: Sequence[tuple[str, Origin, float]]) -> tuple[Origin, float]:
+    """Returns an origin that names the user, or else the oldest one, with the current time on its node. A
+    node that joined later knows less than one that saw the change."""
+    return min(known, key=lambda entry: (not entry[1].user, entry[1].time - entry[2]))[1:]
 
 
 def _describe_setting(intent: Intent, origin: Origin, node_time: float) -> str:
@@ -160,6 +170,74 @@ def _format_time(origin: Origin, node_time: float) -> str:
     # The first three fields are the date, which is left out for today.
     clock = time.strftime("%H:%M" if set_at[:3] == today[:3] else "%Y-%m-%d %H:%M", set_at)
     return f"{clock} ({ago(node_time - origin.time)})"
+
+
+# The nodes that are out of service on purpose.
+
+
+def planned_states(causes: Sequence[Cause], snapshots: Snapshots) -> tuple[PlannedState, ...]:
+    """Returns the nodes that are in maintenance, in standby, or were stopped in an orderly way."""
+    states = (*_set_aside_nodes(snapshots), *_stopped_nodes(causes, snapshots))
+    return tuple(sorted({(state.node, state.state): state for state in states}.values()))
+
+
+def _set_aside_nodes(snapshots: Snapshots) -> Iterator[PlannedState]:
+    for member in snapshots.members:
+        cluster, pacemaker = member.facts.get(ClusterState), member.facts.get(Pacemaker)
+        if isinstance(cluster, Unknown):
+            continue
+        for node in cluster.nodes:
+            applies = {
+                "standby": node.standby and not node.on_fail,
+                "maintenance": node.maintenance or cluster.maintenance,
+            }
+            for state in filter(applies.get, applies):
+                known = [
+                    entry
+                    for key in _setting_keys(node.name, state, pacemaker)
+                    for entry in _known_origins(Intent(key, state), snapshots)
+                ]
+                if not known:
+                    yield PlannedState(node.name, state)
+                    continue
+                origin, now = _best_origin(known)
+                yield PlannedState(node.name, state, origin.time, now - origin.time, origin.exact)
+
+
+def _setting_keys(node: str, state: str, pacemaker: Pacemaker | Unknown) -> Iterator[str]:
+    """Yields the `Intent.key` of each setting that can put a node in standby or in maintenance."""
+    yield f"{state}[{node}]"
+    if isinstance(pacemaker, Pacemaker):
+        settings = [entry.attributes.get(state) for entry in pacemaker.nodes if entry.name == node]
+        if state == "maintenance":
+            settings.append(pacemaker.property("maintenance-mode"))
+        yield from (setting.pair.id for setting in settings if setting)
+
+
+def _stopped_nodes(causes: Sequence[Cause], snapshots: Snapshots) -> Iterator[PlannedState]:
+    """Yields the nodes whose absence an orderly stop explains. A node that was examined must show that stop
+    itself, as the others cannot tell that it has failed to start since."""
+    logs = (member.facts.get(Log) for member in snapshots.members)
+    now = max((log.now for log in logs if isinstance(log, Log) and not log.pasted), default=None)
+    for cause in causes:
+        if (incident := cause.incident) and incident.is_orderly and is_deliberate(cause):
+            roster = Roster(snapshots.members)
+            for name in incident.absent:
+                if name not in roster.aliases or _is_stopped(roster.aliases[name], snapshots):
+                    age = None if now is None else now - incident.start
+                    yield PlannedState(name, "stopped", incident.start, age, exact=True)
+
+
+def _is_stopped(name: str, snapshots: Snapshots) -> bool:
+    """Returns whether Pacemaker is down on a member although none of the cluster's units is in trouble."""
+    facts = next(member.facts for member in snapshots.members if member.name == name)
+    services = facts.get(Services)
+    units = services.services if isinstance(services, Services) else ()
+    return isinstance(facts.get(ClusterState), Unknown) and not any(
+        unit.active in ("failed", "activating") or unit.gave_up
+        for unit in units
+        if unit.name in STOP_INTENTS and not unit.masked
+    )
 
 
 # How a faulty node differs from its healthy peers.

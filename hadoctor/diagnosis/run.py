@@ -17,7 +17,7 @@ from hadoctor.diagnosis.advice import (
     with_ssh_explained,
 )
 from hadoctor.diagnosis.causes import group_by_cause
-from hadoctor.diagnosis.changes import with_changes, with_differences
+from hadoctor.diagnosis.changes import planned_states, with_changes, with_differences
 from hadoctor.diagnosis.graph import (
     causal_role,
     compares_nodes,
@@ -91,6 +91,7 @@ def diagnose(
         inputs=(*report.inputs, *snapshots.unreadable),
         skipped=(*report.skipped, *_undecided_checks(report, members)),
         subjects=tuple(source for source in inputs if isinstance(source, Subject)),
+        planned=planned_states(report.causes, snapshots),
     )
     return Diagnosis(report, with_ssh_explained(snapshots, report.causes))
 

@@ -100,6 +100,43 @@ class Cause(NamedTuple):
         return self.finding, *self.consequences
 
 
+class PlannedState(NamedTuple):
+    """A node that somebody has taken out of service."""
+
+    node: str
+    state: str
+    """`maintenance`, `standby` or `stopped`."""
+    since: float | None = None
+    """When that began, in seconds since the epoch; None if that is unknown."""
+    age: float | None = None
+    """The seconds from then until the facts were collected."""
+    exact: bool = False
+    """Whether `since` is the beginning. Otherwise the state may be older."""
+
+
+class Unmet(NamedTuple):
+    """Something that `diagnose --wait` is waiting for."""
+
+    condition: str
+    """The name of an invariant, or `reachable`, `idle` or `replicas`."""
+    text: str
+    seen: bool = True
+    """Whether the condition was seen not to hold. Otherwise it could not be checked."""
+    node: str = ""
+    resource: str = ""
+    awaits_monitor: bool = False
+    """Whether it holds according to an agent, whose last monitor may have run before the wait began."""
+
+
+class Wait(NamedTuple):
+    """The result of `diagnose --wait`. The cluster is ready if nothing is missing."""
+
+    seconds: float
+    missing: tuple[Unmet, ...]
+    unchecked: tuple[str, ...] = ()
+    """What the result does not cover."""
+
+
 class Account(NamedTuple):
     """What has happened in a cluster, and what it is doing now. See `diagnosis/account.py`."""
 
@@ -223,6 +260,9 @@ class Report(NamedTuple):
     """The state of the invariants of a healthy cluster, if nodes were examined."""
     account: Account = Account()
     """For the nodes of one cluster: its last incident and its running transition."""
+    planned: tuple[PlannedState, ...] = ()
+    """With `diagnose`: the nodes that are out of service on purpose."""
+    wait: Wait | None = None
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

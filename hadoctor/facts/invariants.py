@@ -34,7 +34,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
-from hadoctor.thing import Thing, links, node, resources
+from hadoctor.thing import Thing, ThingKind, links, node, resources
 
 if TYPE_CHECKING:
     from hadoctor.facts.peers import Peer, Peers
@@ -109,6 +109,17 @@ class Health(NamedTuple):
         """Returns the observations that prevent calling the cluster healthy, the broken ones first."""
         problems = (item for item in self.observations if item.status > Status.HOLDS)
         return tuple(sorted(problems, key=lambda item: -item.status))
+
+    @property
+    def missing_nodes(self) -> frozenset[str]:
+        """Returns the nodes that an examined node does not see as full members."""
+        return frozenset(
+            thing.name
+            for item in self.observations
+            if item.invariant is Invariant.MEMBERS and item.breach
+            for thing in item.breach.about
+            if thing.kind is ThingKind.NODE
+        )
 
     def status(self, invariant: Invariant) -> Status:
         return max(

@@ -65,6 +65,8 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         **_source_fields(diagnosis),
         **_incidents_field(diagnosis),
         **_account_field(report.account),
+        **_planned_field(report),
+        **_wait_field(report),
         **_clusters_field(report),
         "findings": list(finding_objects(report.findings, report.causes)),
         **_uncounted_field(report),
@@ -163,6 +165,37 @@ def _account_field(account: Account) -> dict[str, Any]:
         "recent": account.recent or None,
     }
     return {"account": fields}
+
+
+def _planned_field(report: Report) -> dict[str, Any]:
+    """Returns the `planned` field, if a node is out of service on purpose."""
+    planned = [
+        {
+            "node": item.node,
+            "state": item.state,
+            "age_seconds": None if item.age is None else max(0, round(item.age)),
+            "exact": item.exact,
+        }
+        for item in report.planned
+    ]
+    return {"planned": planned} if planned else {}
+
+
+def _wait_field(report: Report) -> dict[str, Any]:
+    if (wait := report.wait) is None:
+        return {}
+    missing = [
+        {
+            "condition": unmet.condition,
+            "status": "broken" if unmet.seen else "not-seen",
+            "node": unmet.node or None,
+            "resource": unmet.resource or None,
+            "text": unmet.text,
+        }
+        for unmet in wait.missing
+    ]
+    fields = {"ready": not missing, "seconds": round(wait.seconds, 1), "missing": missing}
+    return {"wait": {**fields, "not_checked": list(wait.unchecked)}}
 
 
 def _incident_object(incident: Incident, history: History | None = None) -> dict[str, Any]:

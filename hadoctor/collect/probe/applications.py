@@ -428,6 +428,8 @@ REPLICATION_ERRORS = (
 )
 """Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
 RECENT_ERROR_SECONDS = 120
+PROMOTABLE = rb'"promotable"|<master '
+"""Matches a CIB that may have a promotable resource."""
 _Verdict = tuple[CopyState, str]
 """The state of a replica, with the reason as a clause for a message, such as "it follows no primary"."""
 _FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
@@ -470,7 +472,7 @@ def local_cluster(world: World, required_pattern: bytes) -> LocalCluster | Unkno
 
 
 def replica_reports(world: World) -> ReplicaReports | Unknown:
-    local = local_cluster(world, rb'"promotable"|<master ')
+    local = local_cluster(world, PROMOTABLE)
     if not isinstance(local, LocalCluster):
         return local or ReplicaReports()
     # No failed query may make the whole fact unknown: a service that does not answer is recorded in its

@@ -34,6 +34,8 @@ CONNECT_SECONDS = 15
 Redis waits 5 s before it sends a copy."""
 MONITOR_SECONDS_MAX = 120
 """The longest monitor interval that is waited for before a replica counts as broken."""
+POSTGRESQL_KINDS = ("pgsql", "paf")
+"""The values of `Replication.kind` for PostgreSQL."""
 DRBD_FENCE_PREFIX = "drbd-fence-by-handler"
 """The start of the ID of the constraint with which DRBD keeps an outdated node from being promoted."""
 _PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1

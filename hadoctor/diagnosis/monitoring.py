@@ -1,0 +1,256 @@
+"""What scripts and monitoring ask of a diagnosis: whether the cluster is ready for the next step of planned
+work, and whether it would survive the loss of each node.
+
+Both answers come from the facts and the invariants, so no finding and no choice of rules changes them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import ceil
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.engine import Unmet
+from hadoctor.facts import Facts
+from hadoctor.facts.invariants import Health, Invariant, Status
+from hadoctor.facts.node.applications import Failover, Readiness, Takeovers
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.gaps import IN_TRANSITION
+from hadoctor.facts.node.replication import (
+    POSTGRESQL_KINDS,
+    CopyState,
+    DataCopy,
+    ReplicaReports,
+    Replication,
+    Replications,
+    read_replications,
+)
+from hadoctor.facts.node.running import QuorumState
+from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
+from hadoctor.phrase import listed
+from hadoctor.thing import node as node_thing
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Member, Snapshots
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.facts.kinds import Unreachable
+
+MONITOR_DURATION = 5.0
+"""Seconds that a monitor is given to run, and to publish its result."""
+
+
+class _ClusterView(NamedTuple):
+    """The cluster as one member sees it. `facts` include what all members know about the replicas."""
+
+    member: Member
+    state: ClusterState
+    facts: Facts
+
+
+def _best_view(snapshots: Snapshots) -> _ClusterView | None:
+    """Returns the view of a quorate member, preferably the DC; None if Pacemaker answers on no member."""
+    answers = (member.facts.get(ReplicaReports) for member in snapshots.members)
+    reports = ReplicaReports().combined(
+        [answer for answer in answers if isinstance(answer, ReplicaReports)]
+    )
+    views = (
+        _ClusterView(member, state, member.facts.with_({ReplicaReports: reports}))
+        for member in snapshots.members
+        if isinstance(state := member.facts.get(ClusterState), ClusterState)
+    )
+    return max(
+        views,
+        key=lambda view: (view.state.quorate, view.state.dc == view.member.name),
+        default=None,
+    )
+
+
+# Whether the cluster is ready, for `diagnose --wait`.
+
+
+def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet, ...]:
+    """Returns what keeps the cluster from being ready. `steady_seconds` is how long nothing has been missing
+    but the next run of a monitor."""
+    snapshots = diagnosis.snapshots
+    unmet = [*map(unreachable_node, snapshots.unreachable), *_unmet_invariants(diagnosis)]
+    states = (member.facts.get(ClusterState) for member in snapshots.members)
+    if any(isinstance(state, ClusterState) and state.at_work for state in states):
+        unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
+    if view := _best_view(snapshots):
+        unmet += _unmonitored(view.state)
+        unmet += _unmet_replicas(view, steady_seconds)
+    # The wait for a monitor only begins when all else is in order.
+    return tuple([item for item in unmet if not item.awaits_monitor] or unmet)
+
+
+def unreachable_node(host: Unreachable) -> Unmet:
+    return Unmet("reachable", f"{host.name} cannot be examined: {host.why}", False, host.name)
+
+
+def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
+    health, snapshots = diagnosis.report.health, diagnosis.snapshots
+    if not (health and health.observations):
+        yield Unmet("members", "no node was examined", seen=False)
+        return
+    names = {member.subject.input.path: member.name for member in snapshots.members}
+    observers: dict[Unmet, dict[str, None]] = {}
+    for item in health.problems:
+        if item.gap is not IN_TRANSITION:
+            unmet = Unmet(item.invariant.name.lower(), item.text, item.status is Status.BROKEN)
+            observers.setdefault(unmet, {})[names.get(item.node, item.node)] = None
+    for unmet, nodes in observers.items():
+        where = f"on {listed(nodes)}: " if len(nodes) < len(names) else ""
+        yield unmet._replace(text=where + unmet.text)
+
+
+def _unmonitored(state: ClusterState) -> Iterator[Unmet]:
+    """Yields the settings under which Pacemaker's status does not show that the resources work."""
+    if state.maintenance:
+        yield Unmet("resources", "the cluster is in maintenance mode, so nothing is monitored")
+    elif state.stopped:
+        yield Unmet("resources", "stop-all-resources is set")
+    else:
+        for node in state.nodes:
+            if node.maintenance:
+                text = f"{node.name} is in maintenance, so nothing is monitored there"
+                yield Unmet("resources", text, node=node.name)
+
+
+def _replications(view: _ClusterView) -> Iterator[tuple[Replication, dict[str, DataCopy]]]:
+    """Yields each replication as its agent shows it, with the copies about which the service itself has
+    answered, by node."""
+    pacemaker, answers = view.facts.get(Pacemaker), view.facts.get(ReplicaReports)
+    if isinstance(pacemaker, Pacemaker) and isinstance(answers, ReplicaReports):
+        asked = read_replications(view.state, pacemaker, None, answers.reports).by_id
+        for id_, replication in read_replications(view.state, pacemaker).by_id.items():
+            copies = (copy for copy in asked[id_].replicas if copy.report in answers.reports)
+            if replication.primaries:
+                yield replication, {copy.node: copy for copy in copies}
+
+
+def _unmet_replicas(view: _ClusterView, steady_seconds: float) -> Iterator[Unmet]:
+    for replication, asked in _replications(view):
+        interval = _monitor_interval(view, replication)
+        for copy in replication.replicas:
+            answer = asked.get(copy.node)
+            # A PostgreSQL replica cannot be promoted until its agent has noticed that it is current.
+            agent_decides = answer and answer.is_current and replication.kind in POSTGRESQL_KINDS
+            deciding = copy if agent_decides else answer or copy
+            why, seen, awaits_monitor = _why_not_current(deciding, replication), False, False
+            if why:
+                seen = deciding.report.state is not CopyState.UNKNOWN
+            elif answer:
+                continue
+            elif not interval:
+                why = "no monitor keeps its state up to date"
+            elif (left := interval + MONITOR_DURATION - steady_seconds) > 0:
+                why = f"its agent's next monitor has to confirm that, within {ceil(left)} s"
+                awaits_monitor = True
+            else:
+                continue
+            verb = "is not" if seen else "is not known to be"
+            text = f"the replica of '{replication.resource}' on {copy.node} {verb} current: {why}"
+            yield Unmet("replicas", text, seen, copy.node, replication.resource, awaits_monitor)
+
+
+def _why_not_current(copy: DataCopy, replication: Replication) -> str:
+    # An agent that hadoctor does not know has only the promotion score to show that a replica is fit.
+    if copy.is_current or (not replication.kind and (copy.score or 0) > 0):
+        return ""
+    return copy.report.text or copy.objection or "its agent shows no state"
+
+
+def _monitor_interval(view: _ClusterView, replication: Replication) -> float:
+    """Returns the seconds between two updates of the state of the replicas; 0 if there are none. The agents
+    for PostgreSQL only update it on the primary."""
+    pacemaker = view.facts.get(Pacemaker)
+    resources = pacemaker.resources if isinstance(pacemaker, Pacemaker) else {}
+    resource = resources.get(replication.resource)
+    intervals = (
+        (values.interval(operation.interval) or 0) / 1000
+        for operation in (resource.operations if resource else ())
+        if operation.name == "monitor" and operation.enabled
+        if replication.kind not in POSTGRESQL_KINDS
+        or (operation.role or "").lower() in PROMOTED_ROLES
+    )
+    return max(intervals, default=0.0)
+
+
+def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
+    """Yields what "ready" does not cover."""
+    if snapshots.is_local_only:
+        yield "what only the other nodes can see, such as the links between them (needs --all)"
+    view = _best_view(snapshots)
+    for replication, asked in _replications(view) if view else ():
+        if nodes := [copy.node for copy in replication.replicas if copy.node not in asked]:
+            yield f"the lag of '{replication.resource}' on {listed(nodes)}: only its agent's state is known"
+
+
+def primaries(snapshots: Snapshots) -> dict[str, list[str]]:
+    """Returns the nodes on which each resource is promoted."""
+    view = _best_view(snapshots)
+    return {item.resource: item.primaries for item, _ in _replications(view)} if view else {}
+
+
+# Whether the cluster would survive the loss of each node, for the metrics.
+
+
+def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
+    """Returns for each online member whether all that runs now would run again after its loss; None if that
+    is not known."""
+    from hadoctor.engine.run import TAKEOVER_TIMEOUT
+    from hadoctor.scheduler.simulate import Scheduler
+    from hadoctor.scheduler.verdict.survive import check_takeovers
+
+    snapshots, health = diagnosis.snapshots, diagnosis.report.health
+    view = _best_view(snapshots)
+    if view is None or health is None:
+        return {}
+    examined = (member.facts.get(Readiness) for member in snapshots.members)
+    readiness = {fact.node: fact for fact in examined if isinstance(fact, Readiness)}
+    routes = {result.name: result.route for result in snapshots.node_results}
+    route = None if snapshots.local_member else routes.get(view.member.name)
+    with Scheduler(TAKEOVER_TIMEOUT, route) as scheduler:
+        takeovers = check_takeovers(scheduler, view.facts, readiness)
+    failovers = takeovers.failovers if isinstance(takeovers, Takeovers) else ()
+    answers = {failover.lost: _survives(failover, view, health) for failover in failovers}
+    online = (node.name for node in view.state.nodes if node.type == "member" and node.online)
+    return {name: answers.get(name) for name in online}
+
+
+def _survives(failover: Failover, view: _ClusterView, health: Health) -> bool | None:
+    """Returns the result of a simulated loss, corrected by what the running cluster shows: the simulation
+    takes votes and fencing from the configuration."""
+    broken = {item.invariant for item in health.observations if item.status is Status.BROKEN}
+    cannot_be_fenced = any(
+        item.invariant is Invariant.FENCING
+        and item.breach
+        and node_thing(failover.lost) in item.breach.about
+        for item in health.observations
+    )
+    if failover.works is False or cannot_be_fenced:
+        return False
+    if Invariant.QUORUM in broken:
+        return False if _loses_quorum(failover.lost, view) else None
+    own = health.of_node(view.member.subject.input.path)
+    assumed = Invariant.QUORUM, Invariant.FENCING, Invariant.RESOURCES
+    replications = view.facts.get(Replications)
+    if not isinstance(replications, Replications) or max(map(own.status, assumed)) > Status.HOLDS:
+        return None
+    promotes_unknown_copy = any(
+        _why_not_current(copy, replication)
+        for replication in replications.by_id.values()
+        for copy in replication.replicas
+        if (replication.resource, copy.node, True) in failover.targets
+    )
+    return None if promotes_unknown_copy else failover.works
+
+
+def _loses_quorum(lost: str, view: _ClusterView) -> bool:
+    """Returns whether the votes that are cast now would be too few without those of a node."""
+    quorum = view.facts.get(QuorumState)
+    if not isinstance(quorum, QuorumState) or view.state.no_quorum_policy == "ignore":
+        return False
+    votes = sum(voter.votes for voter in quorum.voters if view.state.name_of(voter.nodeid) == lost)
+    return quorum.total - votes < quorum.quorum
