@@ -16,22 +16,48 @@ HEAD = (
 )
 
 
-def runs(folder: Path, resources: int = 20) -> dict[str, Callable[[], float]]:
+def runs(folder: Path) -> dict[str, Callable[[], float]]:
     """Empty without pcs and crm_simulate."""
     if not (shutil.which("pcs") and shutil.which("crm_simulate")):
         return {}
-    text, cib, copy, change = (folder / f"plan.{end}" for end in ("crm", "xml", "copy", "sh"))
-    text.write_text(cluster(resources, nodes=2))
+    cib, copy, change = _running_cluster(folder), folder / "plan.copy", folder / "plan.sh"
     change.write_text(f"pcs {' '.join(CHANGE)}\n")
-    convert = [*beside("hadoctor"), "convert", str(text), "--to", "cib"]
-    configuration = subprocess.run(convert, capture_output=True, text=True, check=True).stdout
-    copy.write_text(f"{HEAD}{configuration}<status/></cib>")
-    cpu(["crm_simulate", f"-x{copy}", "-unode1", "-unode2", "--simulate", f"--save-output={cib}"])
 
     def by_hand() -> float:
         shutil.copy(cib, copy)
         changed = cpu(["pcs", "-f", str(copy), *CHANGE, "--force"])
         return changed + cpu(["crm_simulate", f"-x{copy}", "--run"])
 
-    plan = [*beside("hadoctor"), "plan", str(change), "--against", str(cib)]
-    return {"hadoctor plan": lambda: cpu(plan), "pcs -f, then crm_simulate": by_hand}
+    return {"hadoctor plan": _plan(change, cib), "pcs -f, then crm_simulate": by_hand}
+
+
+def scripts(folder: Path, *, pushed: bool) -> dict[str, Callable[[], float]]:
+    """Scripts of 10 and 100 commands that each change an address; empty without crm_simulate.
+
+    Each command is a commit of its own, unless the script edits a file that is `pushed` at the end."""
+    if not shutil.which("crm_simulate"):
+        return {}
+    cib, pcs, found = _running_cluster(folder), "pcs -f new.xml" if pushed else "pcs", {}
+    for count in (10, 100):
+        lines = [f"{pcs} resource update app{n % 4 + 1}-ip ip=10.2.0.{n + 1}" for n in range(count)]
+        if pushed:
+            lines = ["pcs cluster cib new.xml", *lines, "pcs cluster cib-push new.xml --config"]
+        script = folder / f"{count}.sh"
+        script.write_text("\n".join(lines) + "\n")
+        found[f"{count} commands"] = _plan(script, cib)
+    return found
+
+
+def _plan(change: Path, cib: Path) -> Callable[[], float]:
+    return lambda: cpu([*beside("hadoctor"), "plan", str(change), "--against", str(cib)])
+
+
+def _running_cluster(folder: Path) -> Path:
+    """The CIB of two nodes that run 20 resources."""
+    text, down, cib = (folder / f"plan.{end}" for end in ("crm", "down", "xml"))
+    text.write_text(cluster(20, nodes=2))
+    convert = [*beside("hadoctor"), "convert", str(text), "--to", "cib"]
+    configuration = subprocess.run(convert, capture_output=True, text=True, check=True).stdout
+    down.write_text(f"{HEAD}{configuration}<status/></cib>")
+    cpu(["crm_simulate", f"-x{down}", "-unode1", "-unode2", "--simulate", f"--save-output={cib}"])
+    return cib
