@@ -156,12 +156,17 @@ def is_safe(part: ForecastPart) -> bool:
 
 
 def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
+    from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
     from hadoctor.cli.observe import Collector
 
-    collector = Collector(options, on, against)
+    collector = Collector(options, on, against, account=not against, waiting=True)
     # A fault that the settings hide from reports would still take a service down.
     collector.rules, collector.settings = select_rules(), Settings()
-    return collector.poll(progress=True)
+    try:
+        return collector.poll(progress=True)
+    except NoNodeAnswers as error:
+        say_unreachable(error.unreachable)
+        raise
 
 
 def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:

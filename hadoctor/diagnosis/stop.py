@@ -29,7 +29,7 @@ from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan import PlanOutcome
-from hadoctor.scheduler.plan.stop import predict_handover, quorum_after_stop
+from hadoctor.scheduler.plan.stop import predict_handover, quorum_after_stop, with_stopped_offline
 from hadoctor.scheduler.preview import Situation
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_assumption
@@ -134,7 +134,8 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     """Returns whether these members may be stopped together. Raises SchedulerError without a prediction."""
     wait = sh("hadoctor diagnose {} --wait {}", cluster.source, WAIT_SECONDS)
     plan = StopPlan(tuple(nodes), cluster.live, next_command=wait if cluster.live else "")
-    state = cluster.state
+    state = with_stopped_offline(cluster.state, cluster.situation.cib)
+    cluster = cluster._replace(state=state)
     if unclean := [node.name for node in state.nodes if node.unclean]:
         why = f"{listed(unclean)} is unclean: nothing is recovered until it has been fenced"
         return plan._replace(objections=(why,))

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.network import sockets
 from hadoctor.collect.probe.routes import IFUPDOWN_CONF, own_interfaces
 from hadoctor.collect.probe.tasks import file_excerpts
 from hadoctor.collect.probe.world import Mounts, World, is_absent
@@ -115,16 +116,13 @@ def _is_newer(world: World, paths: list[str], started: float | None) -> bool:
 
 def _unstored_addresses(world: World) -> tuple[str, ...] | None:
     """Returns corosync's fixed addresses that no network configuration has; None if that is unknown."""
-    interfaces, sockets, conf = (
-        own_interfaces(world),
-        world.measure(Sockets),
-        read_corosync_conf(world),
-    )
-    if isinstance(interfaces, Unknown) or isinstance(sockets, Unknown) or isinstance(conf, Unknown):
+    interfaces, conf = own_interfaces(world), read_corosync_conf(world)
+    if isinstance(interfaces, Unknown) or isinstance(conf, Unknown):
         return None
+    used = {parse(entry.text) for node in conf.nodes for entry in node.addresses.values()}
     # The sockets show the addresses if the nodelist has names.
-    used = {parse(socket.address) for socket in sockets.udp if socket.process == "corosync"}
-    used |= {parse(entry.text) for node in conf.nodes for entry in node.addresses.values()}
+    if isinstance(bound := sockets(world), Sockets):
+        used |= {parse(socket.address) for socket in bound.udp if socket.process == "corosync"}
     own = [address for address in interfaces.addresses if address.literal in used]
     paths = [IFUPDOWN_CONF]
     for folder, names in zip(_NETWORK_FILES, world.listings([*_NETWORK_FILES]), strict=True):

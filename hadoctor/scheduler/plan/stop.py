@@ -51,6 +51,19 @@ class Handover(NamedTuple):
     """The moves that follow when the nodes return."""
 
 
+def with_stopped_offline(cluster: ClusterState, cib: bytes) -> ClusterState:
+    """Returns the state with the nodes offline on which only corosync runs. Pacemaker shows them as pending,
+    like those that are joining."""
+    states = status.node_states(ET.fromstring(cib))
+    # From Pacemaker 2.1.7 on, `crmd` is a time, and 0 for offline.
+    stopped = {state.get("uname") for state in states if state.get("crmd") in ("offline", "0")}
+    nodes = (
+        node._replace(online=False, pending=False) if node.name in stopped else node
+        for node in cluster.nodes
+    )
+    return cluster._replace(nodes=tuple(nodes))
+
+
 def quorum_after_stop(facts: Facts, cluster: ClusterState, nodes: Sequence[str]) -> RemainingQuorum:
     """Returns whether the other members keep quorum.
 
