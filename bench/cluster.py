@@ -45,6 +45,7 @@ def one_and_all(rounds: int) -> dict[str, float] | str:
 
 
 WITH_TAKEOVER, WITHOUT_TAKEOVER = "diagnose --all", "the same, no standby checked"
+PLAN_STOP = "plan --stop --all"
 _WITHOUT_PROBE = (
     "from hadoctor.collect.probe import takeover; takeover.PROBES = ();"
     " import runpy; runpy.run_module('hadoctor', run_name='__main__')"
@@ -52,7 +53,8 @@ _WITHOUT_PROBE = (
 
 
 def takeover(rounds: int) -> dict[str, float] | str:
-    """The seconds on two healthy nodes with real services, with and without the checks of the standby."""
+    """The seconds on two healthy nodes with real services, with and without the checks of the standby, and
+    those of `plan --stop` for the node with the web server."""
     from tests.lab import available, service_layer, services
     from tests.lab.cluster import CHECKOUT, Cluster
     from tests.lab.plan import Plan
@@ -65,13 +67,13 @@ def takeover(rounds: int) -> dict[str, float] | str:
 
         def wall(*start: str) -> float:
             began, environment = time.monotonic(), {"PYTHONPATH": str(CHECKOUT)}
-            node.run(
-                node.python, *start, "diagnose", "--all", timeout=120, env=environment, check=True
-            )
+            node.run(node.python, *start, "--all", timeout=120, env=environment, check=True)
             return time.monotonic() - began
 
+        stop = "plan", "--stop", services.NGINX.active(cluster).name, "--fail-on=unsafe"
         runs = {
-            WITH_TAKEOVER: lambda: wall("-m", "hadoctor"),
-            WITHOUT_TAKEOVER: lambda: wall("-c", _WITHOUT_PROBE),
+            WITH_TAKEOVER: lambda: wall("-m", "hadoctor", "diagnose"),
+            WITHOUT_TAKEOVER: lambda: wall("-c", _WITHOUT_PROBE, "diagnose"),
+            PLAN_STOP: lambda: wall("-m", "hadoctor", *stop),
         }
         return in_turn(runs, rounds)

@@ -299,7 +299,11 @@ def standby(_folder: Path, rounds: int) -> list[Aim]:
         return []
     table("two nodes with nginx and MariaDB", found, cluster.WITHOUT_TAKEOVER, "s     ")
     added = found[cluster.WITH_TAKEOVER] - found[cluster.WITHOUT_TAKEOVER]
-    return [Aim("diagnose --all: seconds added by checking the standby", added, 1.5)]
+    stop = found[cluster.PLAN_STOP] / found[cluster.WITH_TAKEOVER]
+    return [
+        Aim("diagnose --all: seconds added by checking the standby", added, 1.5),
+        Aim("plan --stop / diagnose --all", stop, 1.5),
+    ]
 
 
 def first_release(folder: Path, rounds: int) -> list[Aim]:
