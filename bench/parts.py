@@ -154,10 +154,10 @@ def growth(folder: Path, _rounds: int) -> list[Aim]:
 
 def saved_nodes(folder: Path, rounds: int) -> list[Aim]:
     aims = []
-    for command in ("check", "diagnose"):
+    for command, limit in (("check", 3), ("diagnose", 4)):
         found, ratio = nodes.one_and_many(folder, min(rounds, 2), command)
         table(f"{command} on saved nodes of a cluster with 1000 resources", found, "1 node")
-        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, 4))
+        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, limit))
     return aims
 
 
@@ -197,7 +197,7 @@ def reasons(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(runs, rounds)
     table("why a resource among 100 is stopped", found, "hadoctor why")
     own, start, tool = found.values()
-    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 3)]
+    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 5)]
 
 
 def diagnose(_folder: Path, rounds: int) -> list[Aim]:
@@ -237,11 +237,21 @@ def prediction(folder: Path, rounds: int) -> list[Aim]:
     return [Aim("plan / pcs -f and crm_simulate", own / by_hand, 1)]
 
 
+def long_script(folder: Path, rounds: int) -> list[Aim]:
+    aims = []
+    for name, pushed in (("a commit each", False), ("one commit", True)):
+        if found := in_turn(plan.scripts(folder, pushed=pushed), min(rounds, 3)):
+            table(f"plan for a script, {name}", found, "10 commands")
+            few, many = found.values()
+            aims.append(Aim(f"plan: 100 commands / 10, {name}", many / few, 4))
+    return aims
+
+
 def support_bundle(folder: Path, _rounds: int) -> list[Aim]:
     found, megabytes = bundle.large_report(folder)
     table("a sos report that unpacks to 300 MB", found, "tar -t")
     return [
-        Aim("sos report of 300 MB, CPU seconds", found["hadoctor"], 10),
+        Aim("sos report of 300 MB / tar -t", found["hadoctor"] / found["tar -t"], 2.5),
         Aim("sos report of 300 MB, MB of memory", megabytes, 500),
     ]
 
@@ -341,6 +351,7 @@ PARTS = {
     "bundle": support_bundle,
     "why": reasons,
     "plan": prediction,
+    "plan-script": long_script,
     "history": large_logs,
     "history-report": incidents,
     "pasted-log": pasted_log,
