@@ -78,7 +78,11 @@ def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
 
 _HEAD_SIZE = 65536
 _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
-_HEAD_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
+_HEAD_SIZES = {
+    ".json": 1024,
+    **dict.fromkeys((*embedded.DOCUMENTS, ".sh"), 1 << 20),
+    **dict.fromkeys(embedded.YAML, language.SIZE_MAX),
+}
 """How much of a file is searched, if not `_HEAD_SIZE`. A long guide may end with the cluster."""
 _IGNORED_SUFFIXES = {
     *foreign.PROGRAM_SUFFIXES,
@@ -88,7 +92,7 @@ _IGNORED_SUFFIXES = {
 }
 _SIGNS = (
     *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
-    b"ha_cluster_",
+    *(b"ha_cluster_", b"pacemaker_resource", b"pacemaker_cluster:"),
 )
 """Nearly every configuration contains one of these. Other files are not examined further."""
 _SIGNS_IF_USUAL = (
@@ -135,8 +139,9 @@ _TEST_PATH = (
 _CONFIGURES = re.compile(
     rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
     rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
+    rb"|\b(?:pcs|pacemaker)_(?:resource|stonith|constraint_[a-z]+|property):\s"
 )
-"""A command that configures a cluster, or the `totem` section of a corosync.conf."""
+"""A command or an Ansible module that configures a cluster, or the `totem` section of a corosync.conf."""
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
 """The names of Pacemaker's archived CIBs and scheduler inputs."""
 _BUNDLE_MARKERS = {

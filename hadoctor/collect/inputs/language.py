@@ -16,7 +16,7 @@ from hadoctor.collect.inputs import embedded, foreign
 from hadoctor.collect.inputs.foreign import is_packed
 from hadoctor.collect.inputs.restore import Alteration, is_pcs_output, restore
 from hadoctor.facts.subject import Input
-from hadoctor.source import Source, suggest
+from hadoctor.source import Source, TooLargeError, suggest
 from hadoctor.syntax.element import scale_limit
 
 CONF = "corosync.conf"
@@ -292,7 +292,12 @@ def _embedded_notation(name: str, text: str) -> str:
     """Returns the notation of the first configuration in a script, a document or a playbook."""
     if not name.lower().endswith(embedded.DOCUMENTS) and foreign.describe_structured(text):
         return ""
-    return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
+    try:
+        parts = embedded.parts(Source(name, text.encode("latin-1")))
+    except TooLargeError:
+        # Any notation will do: reading the file raises the error again, and reports it.
+        return PCS if re.search(r"\b(?:pcs|crm|pacemaker|totem)[ _]", text) else ""
+    return parts[0].kind if parts else ""
 
 
 def _describe_foreign(text: str, named: str) -> str:

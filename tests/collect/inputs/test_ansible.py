@@ -6,6 +6,7 @@ import pytest
 
 import hadoctor
 from hadoctor.collect.inputs import embedded
+from hadoctor.collect.inputs.embedded import playbook
 from hadoctor.finding import Severity
 from hadoctor.source import Source
 
@@ -225,3 +226,37 @@ def test_an_include_does_not_leave_the_role(tmp_path):
     tasks = role(tmp_path, "- include_tasks: ../../../outside.yml\n" + REVERSED)
     (part,) = embedded.parts(Source(str(tasks / "main.yml"), (tasks / "main.yml").read_bytes()))
     assert "create" not in part.source.text
+
+
+MISSPELT = "- pcs_resource: {name: ip, resource_type: 'ocf:heartbeat:IPadr2'}\n"
+
+
+def test_a_playbook_that_is_too_large_does_not_pass(tmp_path, monkeypatch):
+    monkeypatch.setattr(playbook, "MAX_SCRIPT_BYTES", 20)
+    valid = "- copy:\n    content: |\n      primitive a ocf:heartbeat:Dummy\n"
+    (tmp_path / "site.yml").write_text(MISSPELT + valid)
+    for path in (tmp_path, tmp_path / "site.yml"):
+        (refused,) = hadoctor.check(str(path)).inputs
+        assert refused.error == "too large: its tasks have more than 20 bytes of commands"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"# {'-' * 1000}\n" * 1100 + MISSPELT,
+        "- community.general.pacemaker_resource:\n"
+        "    {name: ip, resource_type: {resource_name: 'ocf:heartbeat:IPadr2'}}\n",
+        "- pcs_resource: {name: ip, resource_type: 'ocf:heartbeat:IPadr2', state: '{{ item }}'}\n"
+        "  loop: [absent, absent, present]\n",
+    ],
+    ids=["after the first MiB", "without the word pcs", "after items without a command"],
+)
+def test_a_search_finds_the_task(text, tmp_path):
+    (tmp_path / "site.yml").write_text(text)
+    assert "RES001" in [found.code for found in hadoctor.check(str(tmp_path)).findings]
+
+
+def test_a_module_in_invalid_yaml_is_listed_as_not_read(tmp_path):
+    (tmp_path / "site.yml").write_text(MISSPELT.replace("}", ""))
+    (unread,) = hadoctor.check(str(tmp_path)).unread
+    assert "not valid YAML" in unread.why

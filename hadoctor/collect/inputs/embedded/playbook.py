@@ -20,7 +20,7 @@ from hadoctor.collect.inputs.embedded import EmbeddedPart, document, modules
 from hadoctor.collect.inputs.embedded.script import Step, parts_of_steps
 from hadoctor.collect.inputs.folders import head_of
 from hadoctor.collect.inputs.language import CIB, PCS
-from hadoctor.source import Source, Span
+from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import (
     REMARK_PREFIX,
     Change,
@@ -49,6 +49,8 @@ MAX_SCRIPT_BYTES = 4 * 1024 * 1024
 """The maximum size of the joined script. Loops and YAML aliases can multiply a text."""
 MAX_ITEM_USES = 20
 """The maximum number of uses of a loop item that are replaced in one text."""
+MAX_REPEATS = 20
+"""After this many items of a loop that give no new command, it is assumed that the others give none."""
 
 _BUILT_IN = re.compile(r"\Aansible\.(?:builtin|legacy)\.")
 _COLLECTION = re.compile(r"\A(?:community\.general\.(?=pacemaker_)|\w+\.\w+\.(?=pcs_))")
@@ -94,8 +96,10 @@ class Task(NamedTuple):
         return node_at(self.value, name) or node_at(self.keys, f"args.{name}")
 
     @property
-    def loop(self) -> Node | None:
-        return next(filter(None, map(self.keys.get, ("loop", "with_items", "with_list"))), None)
+    def items(self) -> Sequence[Node | None]:
+        """Returns the items of its loop; a single None if it has no loop over a literal list."""
+        loop = next(filter(None, map(self.keys.get, ("loop", "with_items", "with_list"))), None)
+        return loop.items if isinstance(loop, YamlSequence) else (None,)
 
 
 class TaskCommand(NamedTuple):
@@ -122,7 +126,7 @@ def commands(source: Source) -> tuple[list[Step], list[Span]]:
     change something. A module is among those, as what it does depends on the state of the cluster."""
     roots = _roots(source)
     tasks = [task for task in _file_tasks(roots) if task.module in _COMMAND_MODULES]
-    if (found := _commands(tasks)) is None:
+    if (found := _commands(tasks, MAX_SCRIPT_BYTES)) is None:
         return [], [tasks[0].at]
     known = {task.at for task in tasks}
     others = [at for root in roots for at in _changing_tasks(root) if at not in known]
@@ -138,7 +142,10 @@ def _roots(source: Source) -> list[Node]:
 
 def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
     """Returns the configurations that the tasks build, together with the related tasks of their role."""
-    own = _commands(tasks) or []
+    if (own := _commands(tasks, MAX_SCRIPT_BYTES)) is None:
+        raise TooLargeError(
+            f"too large: its tasks have more than {MAX_SCRIPT_BYTES:,} bytes of commands"
+        )
     if not any(re.search(r"(?i)pcs|crm|totem", command.text) for command in own):
         return []
     found = _with_role(source, own)
@@ -176,7 +183,7 @@ def _has_text_of(text: Source, file: Source) -> bool:
     return any(origin(text.span(start, start)).source is file for start in text.line_starts)
 
 
-def _commands(tasks: Iterable[Task], limit: int = MAX_SCRIPT_BYTES) -> list[TaskCommand] | None:
+def _commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
     """Returns the shell commands that are equivalent to the tasks; None if they are too long."""
     found, size = [], 0
     for task in tasks:
@@ -252,14 +259,13 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
         return
     seen = set()
     translate = _module_command if task.module in modules.MODULES else _shell_command
-    for item in task.loop.items if isinstance(task.loop, YamlSequence) else (None,):
+    for number, item in enumerate(task.items):
         pieces = translate(task, item)
-        if (text := joined_text(pieces)) in seen:
-            # Nothing that is known depends on the item.
-            return
-        seen.add(text)
-        if pieces:
+        if pieces and (text := joined_text(pieces)) not in seen:
+            seen.add(text)
             yield pieces
+        elif number - len(seen) >= MAX_REPEATS:
+            return
 
 
 def _shell_command(task: Task, item: Node | None) -> list[Piece]:
@@ -520,7 +526,7 @@ def _stored_commands(name: str, data: bytes) -> list[TaskCommand]:
 
 def _included_names(task: Task) -> Iterator[str]:
     if isinstance(file := task.parameter("file") or task.value, Scalar):
-        for item in task.loop.items if isinstance(task.loop, YamlSequence) else (None,):
+        for item in task.items:
             name = re.sub(
                 r"\A\{\{ *role_path *\}\}/tasks/", "", joined_text(_with_item(file, item))
             )
