@@ -106,8 +106,9 @@ def _number_fix(fault: CmapFault) -> Fix | None:
 
 def _is_in_range(number: str, fault: CmapFault) -> bool:
     bounds = fault.option.kind.bounds if fault.option else None
-    # Only 20 digits are converted, as `int` rejects a huge text. No 64-bit number has more.
-    return bounds is not None and bounds[0] <= int(number[:20]) <= bounds[1]
+    digits = number.lstrip("0") or "0"
+    # The length is tested first, as `int` rejects a huge text. No 64-bit number has more than 20 digits.
+    return bounds is not None and len(digits) <= 20 and bounds[0] <= int(digits) <= bounds[1]
 
 
 def _milliseconds(text: str) -> str | None:

@@ -34,6 +34,14 @@ def test_fix_writes_and_a_second_run_changes_nothing(file: Path) -> None:
     assert file.read_bytes() == once
 
 
+@pytest.mark.parametrize("number", ["1" + "0" * 20, "0" * 20 + "9" * 20])
+def test_a_number_that_is_too_large_has_no_fix(file: Path, number: str) -> None:
+    file.write_text(f"totem {{\n    version: 2\n    config_version: {number}\n}}\n")
+    report = hadoctor("check", "--select", "COR006", file).stdout
+    assert b"config_version must be an integer" in report
+    assert b"--fix" not in report
+
+
 def test_diff_writes_nothing_and_tells_by_its_exit_code(file: Path) -> None:
     done = hadoctor("check", "--diff", file)
     assert done.returncode == 1
