@@ -1,11 +1,11 @@
 """# RUN280 idle-for-unshown-reason
 
-A resource is stopped or not promoted, and the status alone does not show why.
+A resource is stopped, is not promoted or has no replica, and the status alone does not show why.
 
 ## Why
 
 It has not failed, and nobody has disabled it. The reason is usually a constraint, a resource that it depends on, or a
-missing promotion score. With the whole configuration, RUN048 and RUN104 name it.
+missing promotion score. With the whole configuration, RUN048, RUN104 and RUN415 report it.
 
 ## When to ignore it
 
@@ -28,6 +28,8 @@ If it runs only at some hours, or only at one of several sites.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
+from collections.abc import Iterator
+
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import (
@@ -35,6 +37,7 @@ from hadoctor.facts.node.cluster import (
     FailedOn,
     Instances,
     by_resource,
+    can_start_resources,
     explain_exit_code,
     summarize_failure,
     without_instance_number,
@@ -44,6 +47,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
 
 from .._trouble import crm_mon_evidence
 from ._status_only import cluster_obstacle, find_idle
@@ -116,6 +120,36 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             severity=Severity.WARNING if down else None,
             about=resource.about,
         )
+    # RUN415 judges the instances of a clone if both the status and the configuration are complete.
+    if cluster.unshown or isinstance(pacemaker, Unknown) or not pacemaker.is_complete:
+        for clone in _clones_without_replica(cluster):
+            if clone.id not in failed_probes:
+                yield Finding(
+                    f"'{clone.id}' is promoted on {clone.nodes[0]}, but stopped on every other node;"
+                    " the status does not show why",
+                    at=crm_mon_evidence(f'id="{clone.id}" role="Stopped"'),
+                    why="no replica is ready to take over",
+                    severity=Severity.WARNING,
+                    about=resources(clone.id, *clone.first.parents),
+                )
+
+
+def _clones_without_replica(cluster: ClusterState) -> Iterator[Instances]:
+    """Yields the promotable clones that run only their primary, although all nodes are in service and
+    nothing has failed. Other stopped instances are common: a node that only adds a vote runs none."""
+    if cluster.pending or not can_start_resources(cluster):
+        return
+    if any(not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes):
+        return
+    for clone in by_resource(cluster):
+        roles = {instance.role for instance in clone.instances}
+        if (
+            roles in ({"Promoted", "Stopped"}, {"Master", "Stopped"})
+            and len(clone.nodes) == 1 < len(cluster.nodes)
+            and clone.should_run
+            and not (clone.failures or clone.fail_counts)
+        ):
+            yield clone
 
 
 def _is_unavailable(resource: Instances) -> bool:

@@ -1,4 +1,4 @@
-"""Every failure in a pasted status is in the report without -v. The XML of crm_mon says what has failed."""
+"""Every failure in a pasted status is a warning or an error. The XML of crm_mon says what has failed."""
 
 import random
 import re
@@ -40,7 +40,7 @@ def diagnose(tmp_path, capsys):
                 Options(paths=(), no_config=True, verbose=verbose), None, [f"{tmp_path}/paste.txt"]
             )
         report = " ".join(capsys.readouterr().out.split())
-        return ended.value.code, re.sub(r" (?=(?:error|warning) [A-Z]+\d{3} )", "\n", report)
+        return ended.value.code, re.sub(r" (?=(?:error|warning|info) [A-Z]+\d{3} )", "\n", report)
 
     return run
 
@@ -115,6 +115,7 @@ def assert_reconciled(cib, diagnose):
     xml = status("--output-as=xml")
     expected = list(failures_in(xml))
     for text in (status(), status("--show-detail"), xml):
+        # Without -v, the findings that do not fit on the screen are only counted.
         code, report = diagnose(text, verbose=True)
         missing = [
             patterns
@@ -122,6 +123,7 @@ def assert_reconciled(cib, diagnose):
             if not any(
                 all(re.search(pattern, finding) for pattern in patterns)
                 for finding in report.splitlines()
+                if finding.startswith(("error ", "warning "))
             )
         ]
         assert not missing, text + report
@@ -176,6 +178,20 @@ def test_a_failure_in_any_form_is_shown(lines, phrase, diagnose):
     code, report = diagnose(f"{HEALTHY}{lines}\n")
     assert (code, phrase in report) == (1, True), report
     assert "run this on <" not in report
+
+
+@pytest.mark.parametrize(
+    ("instances", "phrase"),
+    [
+        (("Unpromoted: [ elm oak ]",), "no instance of 'db' is promoted"),
+        (("Promoted: [ elm ]", "Stopped: [ oak ]"), "stopped on every other node"),
+        (("Masters: [ elm ]", "Stopped: [ oak ]"), "stopped on every other node"),
+        (("Promoted: [ elm ]", "Unpromoted: [ oak ]", "Stopped: [ ash ]"), "looks normal"),
+    ],
+)
+def test_a_promotable_clone_needs_a_primary_and_a_replica(instances, phrase, diagnose):
+    clone = "\n    * ".join(("  * Clone Set: db-clone [db] (promotable):", *instances))
+    assert phrase in diagnose(f"{HEALTHY.replace('[ elm', '[ ash elm').rstrip()}\n{clone}\n")[1]
 
 
 def test_a_password_in_an_unreadable_entry_is_masked(diagnose):
