@@ -128,7 +128,10 @@ def picture(
         tag("li", tag("span" if is_resource else "b", name), title=name)
         for name, is_resource in lanes
     )
-    return tag("div", tag("ul", *names), tag("div", drawing), class_="lanes")
+    return join(
+        tag("div", tag("ul", *names), tag("div", drawing), class_="lanes"),
+        tag("p", "Scroll the picture sideways to see the rest.", class_="scroll-hint", hidden=True),
+    )
 
 
 def _ticks(axis: _TimeAxis, clock: Callable[[float], str], height: int) -> Iterator[Html]:
@@ -179,8 +182,8 @@ def _mark(mark: EventMark, x: str, y: int) -> Html:
 
 MAX_FULL_INCIDENTS, MAX_RESOURCES = 100, 12
 """The maximum numbers of incidents shown in full, and of resources in a picture."""
-UNKNOWN_NODE_LANE = Lane("unknown")
-"""The lane for incidents whose node is not known."""
+CLUSTER_LANE = Lane("(cluster)")
+"""The lane for incidents that are not about a particular node."""
 LEGEND = {
     "decisive": "shows the cause",
     "runs": "runs the resources",
@@ -273,7 +276,7 @@ def _collapsed_incident(number: int, history: History) -> Html:
 def _overview(history: History, shown: Sequence[int]) -> Html:
     marks = [
         EventMark(
-            Lane(incident.node) if incident.node else UNKNOWN_NODE_LANE,
+            Lane(incident.node) if incident.node else CLUSTER_LANE,
             incident.start,
             number,
             words.headline(incident, history),

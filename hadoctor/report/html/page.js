@@ -51,6 +51,9 @@ function cluster(section, number) {
         cell.classList.toggle("lost", column === view.lost);
       });
     });
+    for (const mark of all(".legend span", section)) {
+      mark.parentNode.hidden = !section.querySelector(`.resources td.${mark.className}`);
+    }
   };
 }
 
@@ -110,6 +113,11 @@ for (const button of all(".resources button")) {
     change({ q: "", severity: "", resource: button.value });
     document.getElementById("reset").focus();
   };
+}
+// Phones show no scroll bar, so a picture that is too wide would seem to end early.
+for (const hint of all(".scroll-hint")) {
+  const picture = hint.previousElementSibling.querySelector("div");
+  new ResizeObserver(() => (hint.hidden = picture.scrollWidth <= picture.clientWidth)).observe(picture);
 }
 addEventListener("keydown", (event) => {
   if (event.key === "Escape") change(Object.fromEntries([...state.keys()].map((key) => [key, ""])));

@@ -50,8 +50,10 @@ def web(page):
 
 def test_choose_a_node_and_share_it(page):
     assert web(page) == ["runs", "", ""]
+    assert "starts" not in visible(page, ".legend span")
     one(page, "thead button").send_keys(Keys.ENTER)
     page.refresh()
+    assert "starts" in visible(page, ".legend span")
     assert web(page) == ["was here", "", "starts"]
     assert one(page, ".captions").text.startswith("Without alice: outage")
     assert one(page, "thead button").get_attribute("aria-pressed") == "true"

@@ -65,6 +65,13 @@ def test_narrow_pages_keep_simultaneous_steps_apart(show, screen):
     assert all(abs(a["x"] - b["x"]) >= a["width"] - 2 for a, b in combinations(marks, 2))
 
 
+@pytest.mark.parametrize(("width", "hints"), [(390, 1), (1200, 0)])
+def test_a_picture_that_does_not_fit_says_so(show, width, hints):
+    page = show(account(fencing()), width=width)
+    page.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
+    assert len(visible(page, ".scroll-hint")) == hints
+
+
 def test_text_from_logs_stays_text(show):
     page = show(account(*[fencing(node=HOSTILE, resource=f'">{HOSTILE}')] * 2))
     assert HOSTILE in visible(page, ".lanes li")
