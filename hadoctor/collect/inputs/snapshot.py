@@ -86,7 +86,10 @@ def subjects(
 def mask_messages(node: NodeSnapshot, masks: Masks | None = None) -> NodeSnapshot:
     """Returns the node without secrets in the messages that its facts quote. An agent may repeat a password
     from the CIB, or the command that failed. `masks` defaults to those of the node's own CIB."""
-    return node._replace(facts=without_passwords(dict(node.facts), masks or cib_masks([node])))
+    masked = without_passwords(dict(node.facts), masks or cib_masks([node]))
+    # An unchanged fact stays the same object, as nodes that share it also share the results of the rules.
+    changed = {kind: fact for kind, fact in masked.items() if fact != node.facts[kind]}
+    return node._replace(facts={**node.facts, **changed})
 
 
 def without_passwords(facts: _T, masks: Masks) -> _T:
@@ -101,7 +104,7 @@ def without_passwords(facts: _T, masks: Masks) -> _T:
             # A single word is a name or a path. It is not masked, as it could match a simple password by
             # coincidence.
             return masks.passwords(value) if masks.in_messages and " " in value else value
-        if isinstance(value, Unknown):
+        if isinstance(value, Unknown) or not value:
             return value
         # This is a named tuple.
         if hasattr(value, "_make"):
@@ -116,7 +119,13 @@ def without_passwords(facts: _T, masks: Masks) -> _T:
 def cib_masks(nodes: Iterable[NodeSnapshot]) -> Masks:
     """Returns the `configuration_masks` for the CIBs of these nodes."""
     cibs = (node.texts.get(CIB) for node in nodes)
-    return configuration_masks({cib.data for cib in cibs if isinstance(cib, NodeText)})
+    return _shared_masks(frozenset(cib.data for cib in cibs if isinstance(cib, NodeText)))
+
+
+@lru_cache(maxsize=4)
+def _shared_masks(cibs: frozenset[bytes]) -> Masks:
+    """Returns the `configuration_masks`, with a cache because all nodes of a cluster have the same CIB."""
+    return configuration_masks(cibs)
 
 
 def configuration_masks(configurations: Iterable[bytes]) -> Masks:

@@ -53,6 +53,14 @@ NODE = NodeSnapshot(
 )
 
 
+def test_saved_nodes_share_equal_facts() -> None:
+    """The results of the rules are shared only for the same objects."""
+    saved = dump(NODE).encode()
+    first, second = (list(subjects(load(saved), DEFAULTS, name))[-1] for name in "ab")
+    assert first.facts.get(Identity) == NODE.facts[Identity]
+    assert first.facts.get(Identity) is second.facts.get(Identity)
+
+
 def test_it_comes_back() -> None:
     node = load(dump(NODE).encode())
     assert (node.name, node.collected_at) == ("n1", 1000.5)
