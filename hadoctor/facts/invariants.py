@@ -443,12 +443,13 @@ def _resources(facts: Facts) -> Results:
     wanted, stopped = WantedState(pacemaker, cluster, reasons), stopped_resources(cluster)
     roots = WaitFinder(pacemaker, cluster).root_blockers(stopped) if stopped else {}
     active = (item for item in by_resource(cluster) if item.nodes and not item.is_fencing)
+    online = cluster.online_names
     for item in (*stopped.values(), *active):
         root = stopped.get(roots.get(item.id, ""), item)
         # The first resource of a chain stands for those that wait for it.
         if root is not item and root.should_run:
             continue
-        if fault := _resource_fault(item, cluster, wanted):
+        if fault := _resource_fault(item, online, wanted):
             words, severity = fault
             if (
                 obstacles & Condition.STANDBY
@@ -467,10 +468,10 @@ def _resources(facts: Facts) -> Results:
 
 
 def _resource_fault(
-    item: Instances, cluster: ClusterState, wanted: WantedState
+    item: Instances, online: frozenset[str], wanted: WantedState
 ) -> tuple[str, Severity] | None:
     """Returns how a resource differs from its wanted state, and how severe that is."""
-    nodes = [name for name in item.nodes if name in cluster.online_names]
+    nodes = [name for name in item.nodes if name in online]
     if any(instance.blocked for instance in item.instances):
         return "is blocked", Severity.ERROR
     if any(instance.failed and not instance.ignored for instance in item.instances):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum
+from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.command import sh
@@ -252,12 +253,21 @@ def find_troubles(
 ) -> Iterator[ResourceTrouble]:
     """Yields the resources that are in one of these states. With `of_fence_devices`, yields the fence devices
     instead."""
-    for instances in by_resource(cluster):
-        if instances.is_fencing == of_fence_devices:
-            state = _classify(instances, cluster)
-            if state in states:
-                # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-                yield ResourceTrouble(instances, state, pasted=bool(cluster.unshown))
+    for trouble in _all_troubles(cluster):
+        if trouble.state in states and trouble.instances.is_fencing == of_fence_devices:
+            yield trouble
+
+
+@lru_cache(maxsize=4)
+def _all_troubles(cluster: ClusterState) -> tuple[ResourceTrouble, ...]:
+    """Returns all resources in trouble, with a cache because each state has its own rule."""
+    online = cluster.online_names
+    return tuple(
+        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
+        ResourceTrouble(instances, state, pasted=bool(cluster.unshown))
+        for instances in by_resource(cluster)
+        if (state := _classify(instances, cluster, online))
+    )
 
 
 def unfenceable_nodes(cluster: ClusterState) -> dict[str, str]:
@@ -352,7 +362,9 @@ def crm_mon_evidence(line: str) -> Span:
     return evidence("crm_mon -1 -r --output-as=xml", line)
 
 
-def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
+def _classify(
+    resource: Instances, cluster: ClusterState, online: frozenset[str]
+) -> TroubleKind | None:
     """Returns the worst state that applies to a resource, or None if there is nothing to report."""
     if not resource.first.role:
         return TroubleKind.FAILED_STATE_UNKNOWN
@@ -362,7 +374,7 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     may_start = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker also counts a resource as active on a node where its agent could not check it. Such nodes do
     # not show that it runs twice.
-    known_nodes = cluster.online_names - {
+    known_nodes = online - {
         failure.node
         for failure in resource.failures
         if effective_exit_code(failure) in INCONCLUSIVE_CODES

@@ -495,6 +495,8 @@ class Instances(NamedTuple):
     @property
     def nodes(self) -> tuple[str, ...]:
         """Returns the nodes on which the primitive is active."""
+        if len(self.instances) == 1 and len(nodes := self.first.nodes) <= 1:
+            return nodes
         return tuple(dict.fromkeys(node for instance in self.instances for node in instance.nodes))
 
     @property
