@@ -259,6 +259,16 @@ def split_into_edits(old: Objects, new: Objects) -> list[Parts]:
     return [tuple(group) for _, group in edits]
 
 
+def _is_unedited_copy(old: Element, new: Element) -> bool:
+    """Returns whether an element is an exact copy of another, as nearly all are after a single command."""
+    return all(
+        first.tag == second.tag
+        and first.attributes == second.attributes
+        and len(first.children) == len(second.children)
+        for first, second in zip(old.walk(), new.walk(), strict=True)
+    )
+
+
 def changed_parts(old: Objects, new: Objects) -> Iterator[ObjectPart]:
     """Yields the parts that differ. A constraint that only has another id counts as unchanged; an object of
     another kind counts as replaced."""
@@ -272,7 +282,8 @@ def changed_parts(old: Objects, new: Objects) -> Iterator[ObjectPart]:
             )
     for key, element in new.items():
         if key in old and old[key].tag == element.tag:
-            yield from differing_parts(key, old[key], element)
+            if not _is_unedited_copy(old[key], element):
+                yield from differing_parts(key, old[key], element)
         elif (
             key not in old and key.section == "constraints" and removed[comparable_content(element)]
         ):

@@ -161,6 +161,13 @@ class Scheduler:
         result = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
         return _saved_file(result, _INPUT), _saved_file(result, _GRAPH)
 
+    def plan_and_record(self, cib: bytes) -> tuple[bytes | None, bytes]:
+        """Returns the CIB after its next transition, and the graph of that transition, from a single run.
+
+        The CIB is None if the simulation did not succeed; `run` then gives the result or the reason."""
+        result = self._run(cib, ("--simulate",), (_OUTPUT, _GRAPH))
+        return None if result.code else result.written.get(_OUTPUT), _saved_file(result, _GRAPH)
+
     def in_parallel(self, ask: Callable[[str], T], names: Sequence[str]) -> list[T]:
         """Calls `ask` for each name in threads, and returns the results in order. The calls share the time
         limit."""

@@ -263,6 +263,9 @@ def without_maintenance_settings(configuration: Element) -> Element:
 NEW_PROMOTION_SCORE = "1"
 """The promotion score of an instance that starts. It is low, so as not to take the role from a running
 instance."""
+SMALL_CIB_SIZE = 100_000
+"""Up to this many bytes, a transition is recorded before it is known whether that is needed. In a larger CIB,
+recording actions in vain, such as many changed monitors, may cost far more than a second run."""
 _STARTING_KINDS = (
     ActionKind.START,
     ActionKind.RESTART,
@@ -298,17 +301,23 @@ def simulate_reaction(
     actions: dict[PredictedAction, int] = {}
     assumed = list(_score_new_promotables(scheduler, status, old, new))
     for number in range(transitions):
-        cib = status.cib(new)
         # A new configuration is validated once, in its first transition.
-        planned_cib = cib if number or new is old else status.cib(new, validate=True)
-        graph = read_graph(parse_xml(scheduler.plan(planned_cib)[1]))
-        planned = summarize_graph(graph, partial(_current_placement, scheduler, cib))
+        is_new = not number and new is not old
+        cib = status.cib(new, validate=is_new)
+        # That transition is likely to have actions, so they are recorded in the same run.
+        if is_new and transitions > 1 and len(cib) <= SMALL_CIB_SIZE:
+            recorded, graph = scheduler.plan_and_record(cib)
+        else:
+            recorded, graph = None, scheduler.plan(cib)[1]
+        planned = summarize_graph(
+            read_graph(parse_xml(graph)), partial(_current_placement, scheduler, cib)
+        )
         actions |= {action: number for action in planned.actions if action not in actions}
         # The cluster is idle if nothing is planned. Probes count as work only in the first transition.
         if not planned.actions and not planned.cleared and (number or not planned.probes):
             return Reaction(actions, status, True, tuple(assumed))
         if number + 1 < transitions:
-            status = status.after(scheduler.run(cib).cib)
+            status = status.after(recorded or scheduler.run(status.cib(new)).cib)
             for resource, node in planned.cleared:
                 status.clean_up({without_instance_number(resource)}, node)
             started = {
