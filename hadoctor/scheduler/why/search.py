@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from copy import deepcopy
 from functools import cached_property
+from hashlib import sha256
 from itertools import islice
 from xml.etree.ElementTree import ParseError, fromstring, tostring
 
@@ -418,6 +419,8 @@ class CibSimulator:
     def __init__(self, scheduler: Scheduler, situation: Situation, shell: Shell, runs: int) -> None:
         self._scheduler, self._max_runs = scheduler, runs
         self._outcomes: dict[tuple[frozenset[CibEdit], bool], TransitionOutcome] = {}
+        self._by_cib: dict[tuple[bytes, bool], TransitionOutcome] = {}
+        """The same outcomes by the digest of their CIB, as different edits may give the same CIB."""
         self._max_actions = MAX_WORK // len(situation.cib)
         self.runs = 0
         """The number of simulations so far."""
@@ -482,7 +485,13 @@ class CibSimulator:
         draft = CibDraft(deepcopy(self._root))
         for edit in edits:
             edit(draft)
-        cib = tostring(draft.root)
+        cib = tostring(draft.root, "unicode").encode("ascii", "xmlcharrefreplace")
+        key = sha256(cib).digest(), settled
+        if key not in self._by_cib:
+            self._by_cib[key] = self._simulate(cib, settled)
+        return self._by_cib[key]
+
+    def _simulate(self, cib: bytes, settled: bool) -> TransitionOutcome:
         if not settled:
             return predict_transition(self._scheduler, cib)
         final = settle(self._scheduler, cib, steps=MAX_TRANSITIONS)
