@@ -69,7 +69,8 @@ def read_text_log(
 
 def parse_record(line: str, when: float, number: int) -> Record:
     """Parses one line. `when` is its time and `number` its line number."""
-    timestamp, unparsed = parse_stamp(line), _ANY_STAMP.match(line)
+    timestamp = parse_stamp(line)
+    unparsed = None if timestamp else _ANY_STAMP.match(line)
     start = timestamp.end if timestamp else unparsed.end() if unparsed else len(line)
     head = _SYSLOG_HEADER.match(line, start)
     if head:
@@ -80,8 +81,8 @@ def parse_record(line: str, when: float, number: int) -> Record:
     head = _DAEMON_LOG_HEADER.match(line, start)
     if head:
         # The second alternative of the expression has the same groups, with a 2 after their names.
-        program, pid, host = (head[n] or head[f"{n}2"] or "" for n in ("program", "pid", "host"))
-        return Record(when, line, program, pid, number, host)
+        program, pid = head["program"] or head["program2"], head["pid"] or head["pid2"]
+        return Record(when, line, program, pid, number, head["host"] or head["host2"] or "")
     return Record(when, line, number=number)
 
 
@@ -193,9 +194,7 @@ class Stamp(NamedTuple):
     def seconds_as_utc(self, latest: float) -> float:
         """Returns the time in seconds since the epoch, read as if it were UTC; 0 if there is no such date.
         Without a year, it uses the last year in which the time is not after `latest`."""
-        # The limit of 2**36 seconds (beyond the year 4000) keeps a nonsensical time from making gmtime
-        # fail.
-        last = self.year or time.gmtime(min(max(latest, 0), 2**36)).tm_year
+        last = self.year or _year_of_day(latest // DAY)
         # Without a year, go back up to four years, as only leap years have a 29 February.
         for year in range(last, last - (1 if self.year else 5), -1):
             midnight = _midnight(year, self.month, self.day)
@@ -291,6 +290,12 @@ def _offset_seconds(hours: str, minutes: str) -> int:
 @lru_cache(maxsize=4096)
 def _midnight(year: int, month: int, day: int) -> float | None:
     return _epoch_seconds(year, month, day, 0, 0, 0)
+
+
+@lru_cache(maxsize=4096)
+def _year_of_day(days_since_epoch: float) -> int:
+    # The limit of 2**36 seconds (beyond the year 4000) keeps a nonsensical time from making gmtime fail.
+    return time.gmtime(max(0, min(2**36, days_since_epoch * DAY))).tm_year
 
 
 def _month_number(name: str) -> int:

@@ -321,7 +321,9 @@ def has_times(head: bytes) -> bool:
 
 def with_numeric_pid(line: str) -> str:
     """Returns a line with 0 in place of a blanked process ID, so that its program can be read."""
-    return line if _NUMERIC_PID.search(line) else _BLANKED_PID.sub(r"\1[0]", line, 1)
+    if "]:" not in line or _NUMERIC_PID.search(line):
+        return line
+    return _BLANKED_PID.sub(r"\1[0]", line, 1)
 
 
 def _last_of_each(shapes: list[bytes], chosen: set[bytes]) -> list[int]:
