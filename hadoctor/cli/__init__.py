@@ -17,7 +17,6 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit, Failed
-from hadoctor.cli.output import ignore_broken_pipes
 from hadoctor.report.terminal import print_text
 from hadoctor.util.compat import is_out_of_memory
 
@@ -60,6 +59,8 @@ def main(argv: list[str] | None = None) -> None:
         if reconfigure is not None:
             reconfigure(errors="backslashreplace")
     if not _STOP_AT_CLOSED_PIPE.intersection(arguments):
+        from hadoctor.cli.output import ignore_broken_pipes
+
         ignore_broken_pipes()
     try:
         if _is_plugin(arguments):

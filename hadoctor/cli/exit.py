@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping
 from contextlib import redirect_stderr, redirect_stdout
 from typing import Any, NoReturn, TextIO, cast
 
-from hadoctor.report.monitoring import PluginState, line
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
@@ -84,6 +83,8 @@ class _RecordingStream:
 def run_as_plugin(run: Callable[[], None]) -> None:
     """Calls `run`, and exits with the state UNKNOWN if it fails without a report. A wrong option must not
     page anybody, but its exit code 2 means CRITICAL to Nagios."""
+    from hadoctor.report.monitoring import PluginState, line
+
     stdout, stderr = _RecordingStream(sys.stdout), _RecordingStream(sys.stderr)
     try:
         with redirect_stdout(cast(TextIO, stdout)), redirect_stderr(cast(TextIO, stderr)):

@@ -60,6 +60,8 @@ def find_template_tag(text: str) -> str | None:
 
 def illegal_characters(name: str) -> str:
     """Returns the characters of a name that corosync does not allow, without duplicates."""
+    if _KEY_CHARACTERS.issuperset(name):
+        return ""
     return "".join(
         dict.fromkeys(character for character in name if character not in _KEY_CHARACTERS)
     )

@@ -8,7 +8,6 @@ from typing import NamedTuple
 from urllib.parse import quote
 
 from hadoctor import rules
-from hadoctor.engine import fix
 from hadoctor.engine.registry import rule_files
 from hadoctor.model.redaction import shown_bytes
 from hadoctor.source import Source, Span, decode_for_display
@@ -193,11 +192,12 @@ def _to_printable(data: bytes) -> str:
 
 def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
     """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
+    from hadoctor.engine.fix import masked_diff
+
     # Tabs are not escaped: they do no harm, and `patch` needs them to match lines that are indented with
     # tabs.
     return [
-        "\t".join(map(printable, line.split("\t")))
-        for line in fix.masked_diff(before, after, old, new)
+        "\t".join(map(printable, line.split("\t"))) for line in masked_diff(before, after, old, new)
     ]
 
 
