@@ -134,7 +134,9 @@ PROGRAMS = {
 _NEWEST_RELEASES = {
     ("corosync", "3.1"): (3, 1, 10),
     ("pacemaker", "2.1"): (2, 1, 11),
+    ("pacemaker", "3.0"): (3, 0, 3),
     ("crmsh", "4.4"): (4, 4, 2),
+    ("pcs", "0.12"): (0, 12, 3),
 }
 """The newest known release of a series, where it is newer than the release in PROGRAMS."""
 

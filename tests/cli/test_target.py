@@ -77,13 +77,14 @@ def check(tmp_path, monkeypatch, capsys):
         (cib("3.7", "3.13.0", "2.1.2-4.el8-ada5c3b36e2"), "the CIB's Pacemaker 2.1.2"),
         (cib("3.5", "3.6.1", "2.0.5-ba59be7122"), "the CIB's Pacemaker 2.0.5"),
         (cib("3.9", "3.20.1"), "the CIB's Pacemaker 3.0.1"),
+        (cib("4.0", "3.20.5", "3.0.3"), "the CIB's Pacemaker 3.0.3"),
         (cib("4.0"), "the CIB's Pacemaker 3.0"),
         (cib("3.10"), "the CIB's Pacemaker 2.1.8"),
         (cib("3.0"), "default Pacemaker 2.1"),
         (cib(features="x", version="9" * 5000), "default Pacemaker 2.1"),
         (
             cib("4.1", "3.21.0", "3.1.0"),
-            "the CIB's Pacemaker 3.1.0; unknown Pacemaker 3.1.0 treated as 3.0.2",
+            "the CIB's Pacemaker 3.1.0; unknown Pacemaker 3.1.0 treated as 3.0.3",
         ),
         (
             'property x: \\\n\tdc-version="3.0.1+2025"\n',
@@ -96,6 +97,13 @@ def check(tmp_path, monkeypatch, capsys):
 def test_a_configuration_names_its_release(text, said):
     report = hadoctor.check(text=text)
     assert describe_targets(report) == said
+    assert not errors(report)
+
+
+@pytest.mark.parametrize(("pcs", "known"), [("0.12.1", True), ("0.12.3", True), ("0.12.4", False)])
+def test_the_newest_known_pcs(pcs, known):
+    report = hadoctor.check(text="pcs cluster node rename-cib a b\n", pcs=pcs)
+    assert ("unknown pcs" not in describe_targets(report)) == known
     assert not errors(report)
 
 

@@ -122,7 +122,7 @@ def _schema_refusals(
 
 
 # The schemas and feature sets of the CIB, by release. Source: xml/ and include/crm/crm.h of
-# Pacemaker 2.0.0 to 3.0.2.
+# Pacemaker 2.0.0 to 3.0.3.
 
 _SCHEMA_VERSIONS = (
     *("1.0 1.2 1.3 2.0 2.1 2.2 2.3 2.4 2.5 2.6 2.7 2.8 2.9 2.10".split()),
