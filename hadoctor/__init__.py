@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from hadoctor.engine import Report
     from hadoctor.facts.subject import Subject
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 
 
 def check(
