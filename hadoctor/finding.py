@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum, IntEnum
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.defect import Intent
@@ -49,6 +49,8 @@ class Reach(IntEnum):
     STATEMENT = 1
     REPORTED_STATEMENTS = 2
     FILE = 3
+    PLACES = REPORTED_STATEMENTS
+    """The name in 0.2, which callers of `hadoctor.check()` may use."""
 
 
 class Applicability(Enum):
@@ -79,13 +81,31 @@ class Fix(NamedTuple):
     title: str
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
+
+    @property
+    def with_all_nodes(self) -> str:
+        """Returns the title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
+        return ""
+
+
+class _FixWithTwoTitles(Fix):
+    """A fix that has `with_all_nodes`. That is not a field, as callers may unpack a fix into three values."""
+
     with_all_nodes: str = ""
-    """The title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
+
+    def _replace(self, **fields: Any) -> _FixWithTwoTitles:
+        fix = super()._replace(**fields)
+        fix.with_all_nodes = self.with_all_nodes
+        return fix
 
 
 def guided(title: str, *, with_all_nodes: str = "") -> Fix:
     """Returns a fix without edits, whose title tells the user what to do."""
-    return Fix(title, (), Applicability.GUIDED, with_all_nodes)
+    if not with_all_nodes:
+        return Fix(title, (), Applicability.GUIDED)
+    fix = _FixWithTwoTitles(title, (), Applicability.GUIDED)
+    fix.with_all_nodes = with_all_nodes
+    return fix
 
 
 class Note(NamedTuple):

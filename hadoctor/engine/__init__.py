@@ -291,6 +291,16 @@ class Report(NamedTuple):
         different = {(program, target.release) for program, target in self.releases}
         return len(different) > len(dict(self.releases))
 
+    # An earlier release had these two fields. `hadoctor.check()` always left them empty.
+
+    @property
+    def bundles(self) -> None:
+        return None
+
+    @property
+    def caveats(self) -> tuple[str, ...]:
+        return ()
+
     @property
     def unreadable(self) -> tuple[Input, ...]:
         return tuple(item for item in self.inputs if item.error)
