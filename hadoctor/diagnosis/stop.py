@@ -153,11 +153,12 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
     """Yields why the status is no basis for a prediction."""
     state = cluster.state
     joining = [node.name for node in state.nodes if node.pending or (node.online and node.leaving)]
+    views = (state, *(node.fact(ClusterState) for node in cluster.nodes.values()))
     if state.starting or not state.dc:
         yield "Pacemaker has not elected a designated controller (DC) yet"
     elif joining:
         yield f"{listed(joining)} is joining or leaving the cluster"
-    elif state.at_work or state.changed or state.pending:
+    elif any(view.at_work or view.changed or view.pending for view in views if view):
         yield "the cluster is still starting or stopping resources"
     elif not state.quorate and state.no_quorum_policy != "ignore":
         yield "the cluster has no quorum, so it does not know what runs on the missing nodes"

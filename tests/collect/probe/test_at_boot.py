@@ -3,13 +3,16 @@ own."""
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
-from hadoctor.collect.probe.boot import boot_mounts
+from hadoctor.collect.probe.boot import boot_mounts, next_boot
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.firewall import boot_firewall
 from hadoctor.collect.probe.identity import AZURE_ASSET_TAG, cloud
 from hadoctor.collect.probe.systemd import _has_unread_drop_in, restarts
+from hadoctor.collect.probe.world import Mounts, ProcessInfo
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import BootFirewall
 from hadoctor.facts.node.host import BootMounts
@@ -53,6 +56,61 @@ def test_mounts() -> None:
     )
     assert isinstance(found, BootMounts)
     assert [m.directory for m in found.mounts] == ["/srv/a", "/srv/b", "/srv/c"]
+
+
+CONF = "totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: 192.0.2.1\n}\n}\n"
+
+
+def booting(files, mounted=None, started=None, **address):
+    info = {"family": "inet", "local": "192.0.2.1", "prefixlen": 24, **address}
+    interfaces = json.dumps(
+        [{"ifindex": 2, "ifname": "eth0", "flags": ["UP"], "addr_info": [info]}]
+    )
+    return next_boot(
+        world(
+            {"/etc/corosync/corosync.conf": CONF, **files},
+            {"ip -j addr": interfaces},
+            {path.rpartition("/")[0]: (path.rpartition("/")[2],) for path in files},
+            now=1000,
+            processes=[ProcessInfo("corosync", 9, (), "S", started)],
+            measures=[Mounts(mounted or {})],
+        )
+    )
+
+
+@pytest.mark.parametrize(
+    ("path", "text"),
+    [
+        ("/etc/network/interfaces", "iface eth0 inet static\n  address {}/24\n"),
+        ("/etc/netplan/50.yaml", "addresses:\n  - {}/24\n"),
+        ("/etc/systemd/network/eth0.network", "Address={}/24\n"),
+        ("/etc/NetworkManager/system-connections/a.nmconnection", "address1={}/24,192.0.2.9\n"),
+        ("/etc/sysconfig/network/ifcfg-eth0", "IPADDR='{}/24'\n"),
+    ],
+)
+def test_addresses_at_boot(path, text) -> None:
+    assert booting({path: text.format("192.0.2.1")}).unstored_addresses == ()
+    other = {path: text.format("192.0.2.11") + "# address 192.0.2.1\n"}
+    assert booting(other).unstored_addresses == ("192.0.2.1",)
+    assert booting(other, dynamic=True).unstored_addresses == ()
+
+
+def test_devices_and_mounts_at_boot() -> None:
+    fstab = (
+        "/dev/sdb /a xfs defaults\nUUID=12-ab /b xfs defaults\n/dev/sdc /c xfs nofail\n"
+        "server:/d /d nfs defaults\nLABEL=root / ext4 defaults\n"
+    )
+    mounted = {"/": "ext4", "/a": "xfs", "/srv": "xfs", "/run": "tmpfs"}
+    boot = booting({"/etc/fstab": fstab, "/dev/sdb": ""}, mounted)
+    assert [mount.directory for mount in boot.missing_devices] == ["/b"]
+    assert boot.manual_mounts == ("/srv",)
+    assert boot.unstored_addresses is None
+
+
+def test_files_that_are_newer_than_the_daemon() -> None:
+    files = {"/etc/corosync/authkey": "key", f"{UNIT}/corosync.service.d/a.conf": ""}
+    assert booting(files, started=900)[-2:] == ("/etc/corosync/authkey", ("corosync",))
+    assert booting(files, started=1100)[-2:] == ("", ())
 
 
 def test_rules_of_one_service_with_three_names() -> None:

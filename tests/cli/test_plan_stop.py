@@ -1,0 +1,181 @@
+"""`plan --stop` and commands as arguments, on files. tests/lab/test_plan_stop.py really stops the nodes.
+
+fixtures/planned-stop has the facts of a healthy lab cluster. nginx and PostgreSQL's primary run on n1."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from pathlib import Path
+
+import pytest
+
+from hadoctor.cli import main
+from hadoctor.cli.plan_stop import ALL_NODES, THIS_NODE, read_stop_commands
+from tests.scheduler.plan.planning import CLUSTER, Planned
+from tests.scheduler.verdict import available
+
+SAVED = Path(__file__).parents[2] / "fixtures/planned-stop"
+
+
+@pytest.mark.parametrize(
+    ("command", "nodes"),
+    [
+        ("pcs cluster stop n2 --force", ("n2",)),
+        ("pcs cluster stop --all", (ALL_NODES,)),
+        ("sudo crm cluster stop", (THIS_NODE,)),
+        ("crm -w node standby n1 reboot", ("n1",)),
+        ("crm node standby reboot", (THIS_NODE,)),
+        ("pcs node standby n1 'n2' --wait=60", ("n1", "n2")),
+        ("systemctl stop pacemaker.service corosync", (THIS_NODE,)),
+        ("ssh root@n2 'sudo /sbin/reboot'", ("n2",)),
+        ("#!/bin/sh\npcs node standby n1 && shutdown -r now\n", ("n1", THIS_NODE)),
+        ("reboot -f", None),
+        ("systemctl reboot --force", None),
+        ("shutdown -c", None),
+        ("systemctl stop corosync-qdevice", None),
+        ("systemctl stop pacemaker nginx", None),
+        ("pcs cluster stop $NODE", None),
+        ("pcs cluster stop n1; pcs resource disable web", None),
+        ("pcs cluster stop 'n1", None),
+        ("", None),
+    ],
+)
+def test_commands_that_stop_a_node(command, nodes):
+    request = read_stop_commands(command)
+    assert (request and request.nodes) == nodes
+
+
+@pytest.fixture
+def plan(cli, capsys):
+    available.require()
+    Path("cluster.crm").write_text(CLUSTER)
+
+    def run(line, against="cluster.crm", form="json"):
+        with pytest.raises(SystemExit) as end:
+            main(["plan", *shlex.split(line), "--against", against, "--format", form])
+        out, err = capsys.readouterr()
+        return Planned(end.value.code, out or err)
+
+    return run
+
+
+@pytest.mark.real
+class TestConfiguration:
+    def test_a_move_restarts_what_depends_on_it(self, plan):
+        done = plan("--stop n1")
+        stop = done.document["stop"]
+        changes = [(change["resource"], change["action"]) for change in stop["resources"]]
+        assert sorted(changes) == [("app", "restart"), ("ip", "move"), ("web", "move")]
+        assert (done.code, stop["answer"], stop["moves_back"]) == (1, "moves", ["site"])
+        assert {change["can_take_over"] for change in stop["resources"]} == {None}
+        assert stop["reboot"][0]["comes_back"] is None
+        assert plan("'pcs cluster stop n1'").document["stop"] == stop
+        assert plan("'crm node standby N1'").document["stop"] == stop
+        assert "as far as the input shows" in plan("--stop n1", form="human").out
+        assert "1. `crm node standby n1`" in plan("--stop n1", form="markdown").out
+
+    def test_only_unsafe_fails(self, plan):
+        assert plan("--stop n1 --fail-on unsafe").code == 0
+        done = plan("--stop n1 --stop n2 --fail-on unsafe")
+        assert (done.code, done.document["stop"]["answer"]) == (1, "unsafe")
+        assert done.document["stop"]["commands"] == {"stop": [], "return": []}
+        assert plan("'crm resource stop site' --fail-on unsafe").code == 1
+
+    def test_corosync_conf_decides_on_quorum(self, plan):
+        conf = json.loads((SAVED / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+        Path("corosync.conf").write_text(conf.replace("two_node: 1", ""))
+        stop = plan("--stop n1 --against corosync.conf").document["stop"]
+        assert (stop["answer"], stop["quorum"]) == ("unsafe", False)
+
+    def test_a_file_wins_and_keeps_its_format(self, plan):
+        Path("reboot").write_text("pcs node standby n2\n")
+        assert "move app n2 n1" in plan("reboot").actions
+
+    def test_a_password_in_the_argument_is_not_shown(self, plan):
+        done = plan("'pcs stonith update fence password=second-secret'")
+        assert done.actions == ["restart fence n2"]
+        assert "second-secret" not in done.out
+
+    @pytest.mark.parametrize(
+        ("line", "code", "text"),
+        [
+            ("", 2, "either a CHANGE or --stop"),
+            ("reboot --stop n1", 2, "either a CHANGE or --stop"),
+            ("--stop ''", 2, "name of a node"),
+            ("--stop n3", 3, "the cluster has n1 and n2"),
+            ("reboot", 3, "name the node"),
+            ("'reboot -f'", 3, "unknown"),
+            ("missing.crm", 3, "no such file"),
+        ],
+    )
+    def test_mistakes(self, plan, line, code, text):
+        done = plan(line)
+        assert done.code == code
+        assert text in done.out
+
+
+@pytest.fixture
+def saved(plan):
+    """The answer for n1, after setting fields of each node's facts."""
+
+    def run(**edits):
+        Path("facts").mkdir()
+        for name in ("n1", "n2"):
+            node = json.loads((SAVED / f"{name}.json").read_text())
+            for kind, fields in edits.get(name, {}).items():
+                is_new = "unknown" in {**fields, **node["facts"][kind]}
+                node["facts"][kind] = fields if is_new else node["facts"][kind] | fields
+            Path(f"facts/{name}.json").write_text(json.dumps(node))
+        return plan("--stop n1", "facts").document["stop"]
+
+    return run
+
+
+DAEMONS = [{"name": name, "pid": 9} for name in ("corosync", "sbd")]
+DISKLESS = {
+    "name": "r0",
+    "role": "Primary",
+    "disks": ["Diskless"],
+    "peers": [{"name": "n1", "connection": "Connected", "disks": ["UpToDate"]}],
+}
+
+
+@pytest.mark.real
+class TestSavedFacts:
+    def test_healthy(self, saved):
+        stop = saved()
+        assert (stop["answer"], stop["reboot"][0]["comes_back"]) == ("moves", True)
+        assert {change["can_take_over"] for change in stop["resources"]} == {True}
+
+    @pytest.mark.parametrize(
+        ("edits", "text"),
+        [
+            ({"n2": {"Stack": {"processes": DAEMONS}}}, "the watchdog would reset n2"),
+            ({"n2": {"Drbd": {"resources": [DISKLESS]}}}, "no up-to-date disk"),
+            ({"n1": {"UnitFiles": {"states": {"nginx.service": "enabled"}}}}, "would run twice"),
+        ],
+    )
+    def test_unsafe_whatever_the_settings_ignore(self, saved, edits, text):
+        Path("hadoctor.toml").write_text('ignore = ["RES", "RUN"]\n')
+        stop = saved(**edits)
+        assert stop["answer"] == "unsafe"
+        assert text in str(stop["objections"])
+
+    def test_a_busy_cluster_has_no_answer(self, saved):
+        assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"
+
+    @pytest.mark.parametrize(
+        ("facts", "text"),
+        [
+            ({"NextBoot": {"unstored_addresses": ["10.10.0.1"]}}, "10.10.0.1 is in no network"),
+            ({"NextBoot": {"unstored_addresses": None}}, "found no network configuration"),
+            ({"NextBoot": {"manual_mounts": ["/etc/nginx"]}}, "'nginx' needs /etc/nginx"),
+            ({"NextBoot": {"new_key": "/etc/corosync/authkey"}}, "older key"),
+            ({"Firewall": {"unknown": "needs root"}}, "its firewall: needs root"),
+        ],
+    )
+    def test_no_return_is_promised_without_evidence(self, saved, facts, text):
+        (reboot,) = saved(n1=facts)["reboot"]
+        assert reboot["comes_back"] is None
+        assert text in str(reboot)
