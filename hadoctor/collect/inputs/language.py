@@ -484,6 +484,8 @@ def exceeded_limit(kind: str, data: bytes) -> str:
 
 
 def _count_lines(data: bytes) -> int:
+    if b"\r" not in data:
+        return data.count(b"\n")
     # A CR is a line end of its own unless an LF follows it, in UTF-16 after a NUL byte.
     return data.count(b"\n") + data.count(b"\r") - data.count(b"\r\n") - data.count(b"\r\0\n")
 
@@ -529,7 +531,8 @@ def _cib_counts(data: bytes) -> Iterator[Count]:
 
 
 def _facts_counts(data: bytes) -> Iterator[Count]:
-    yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scale_limit(1_000_000, len(data))
+    separators = len(data) - len(data.translate(None, b",[{"))
+    yield "JSON values", separators, scale_limit(1_000_000, len(data))
 
 
 _COUNTS = {
