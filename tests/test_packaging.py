@@ -40,13 +40,10 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return built
 
 
-def test_wheel_has_grammars_and_rules(wheel: Path) -> None:
+def test_wheel_has_data_files_grammars_and_rules(wheel: Path) -> None:
     names = set(zipfile.ZipFile(wheel).namelist())
     assert "hadoctor/grammars/corosync.lark" in names
-    assert "hadoctor/report/report-v1.schema.json" in names
-    assert "hadoctor/report/history-v1.schema.json" in names
-    assert "hadoctor/report/forecast/plan-v1.schema.json" in names
-    assert "hadoctor/generate/install.sh" in names
+    assert set(run("git", "ls-files", "hadoctor", cwd=ROOT).splitlines()) <= names
     rules = {str(p.relative_to(ROOT)) for p in (ROOT / "rules").rglob("*.py")}
     assert {f"hadoctor/{name}" for name in rules} <= names
     assert not any(name.startswith(("tests", "rules/", "grammars/")) for name in names)

@@ -1,4 +1,4 @@
-"""The five commands that hadoctor must answer outside the checkout, however it was installed."""
+"""The commands that hadoctor must answer outside the checkout, however it was installed."""
 
 import shutil
 from typing import NamedTuple
@@ -14,6 +14,10 @@ INPUTS = {
     "why": "why",
 }
 """Folders of fixtures/, by the names of their copies."""
+CLUSTER = (
+    "--name web --node a=10.0.0.1 --node b=10.0.0.2 --fencing none"
+    " --address vip=10.0.0.9/24 --service vip=ocf:heartbeat:apache"
+)
 
 
 class Question(NamedTuple):
@@ -29,6 +33,10 @@ QUESTIONS = (
     Question("history logs", 1, "node1 was fenced because it stopped responding"),
     Question("why web why/ban-and-standby.xml", 1, "resource clear web\n  → 'web' runs on alpha"),
     Question("plan standby.sh --against why/ban-and-standby.xml", 1, "stop     fence  on alpha"),
+    # The next answers come from data files: forms.txt, services.toml, install.sh, and the agents' pages.
+    Question("check incomplete.sh", 1, "the pcs command is incomplete"),
+    Question(f"generate {CLUSTER} --diff why", 1, "systemctl disable --now apache2"),
+    Question("explain IPaddr2", 0, "cidr_netmask"),
 )
 
 
@@ -38,6 +46,7 @@ def script(program, folder):
     for name, source in INPUTS.items():
         shutil.copytree(CHECKOUT / "fixtures" / source, folder / name)
     (folder / "standby.sh").write_text("pcs node standby alpha\n")
+    (folder / "incomplete.sh").write_text("pcs resource op add web\n")
     return "\n".join(
         f"(set +ex; LC_ALL=C.UTF-8 {program} {one.arguments}; echo exit $?) > answer{number} 2>&1"
         for number, one in enumerate(QUESTIONS)
