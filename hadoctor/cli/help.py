@@ -204,9 +204,9 @@ GUIDES = {
     ),
     "plan": Guide(
         {
-            "The change": "--stop --load --stdin-name",
-            "The current cluster": "--against --all --on --target",
-            "Report": "--verbose --format --fail-on --color",
+            COMMON: "--stop --all --on --against --verbose",
+            "The change": "--load --stdin-name --target",
+            "Report": "--format --fail-on --color",
             **_SETTINGS_GROUP,
         },
         {

@@ -47,6 +47,7 @@ def test_every_option_has_a_group_and_examples_come_last(name, cli, parsers, mon
     [
         ("check", "--verbose --fix --format"),
         ("diagnose", "--all --verbose --fix"),
+        ("plan", "--stop --all --against --verbose"),
         ("history", "--all --since"),
         ("why", "--not-on --all"),
         ("generate", "--into --authkey"),
