@@ -21,7 +21,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import with_recent_log
 from hadoctor.command import sh
 from hadoctor.diagnosis.account import with_transition
-from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
+from hadoctor.diagnosis.changes import MismatchError, compare_with_saved
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input
@@ -123,7 +123,7 @@ class Collector:
         node = with_recent_log(world, node)
         if not self.waiting:
             return node
-        from hadoctor.collect.probe.settled import with_settled_state
+        from hadoctor.collect.probe.node import with_settled_state
 
         return with_settled_state(world, node)
 
@@ -326,8 +326,7 @@ def with_comparisons(
     ):
         fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
     try:
-        return diagnosis._replace(
-            report=diagnosis.report._replace(comparisons=compare_with_saved(diagnosis, saved))
-        )
+        comparisons = compare_with_saved(snapshots.members, diagnosis.report.causes, saved)
+        return diagnosis._replace(report=diagnosis.report._replace(comparisons=comparisons))
     except MismatchError as error:
         fail(f"{path}: {error}", Exit.USAGE)

@@ -8,8 +8,7 @@
 * `advice` rewrites the next step of a finding with what is known about the whole cluster.
 * `account` joins the causes with the incidents in the logs, and says what the cluster is doing now.
 * `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
-  nodes, which `compare` finds.
+  nodes or saved facts, which `compare` finds. It also lists the nodes that are out of service on purpose.
 * `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.
-* `good_day` compares nodes with facts that were saved while they were healthy.
 * `monitoring` says whether the cluster is ready after planned work, and would survive the loss of a node.
 * `history/` reconstructs past incidents from the logs."""

@@ -1,5 +1,5 @@
 """Adds hints to each current problem: what changed before it, who set it on purpose, and how its node
-differs from the healthy ones.
+differs from the healthy ones or from its own saved facts.
 
 The hints of a cause are stored in `Cause.leads`. An `Intent` is a state that a person may have set on
 purpose, such as standby, and its `Origin` says who set it and when."""
@@ -7,23 +7,41 @@ purpose, such as standby, and its `Origin` says who set it and when."""
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from hadoctor.collect.snapshots import Roster, Snapshots
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, pacemaker_of
+from hadoctor.collect.snapshots import Member, Roster, Snapshots, make_member
 from hadoctor.defect import STOP_INTENTS, Intent
+from hadoctor.diagnosis.compare import (
+    FlatSnapshot,
+    ItemDifference,
+    NodeComparer,
+    SnapshotItem,
+    differences_over_time,
+    flatten,
+    sort_by_relevance,
+    symptom_profile,
+)
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, count_urgent, is_current_problem
 from hadoctor.engine import Cause, PlannedState
-from hadoctor.facts import Unknown
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import Nature, SymptomTopic
 from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import timed_out
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago
-from hadoctor.finding import Hint, HintKind, Reported
+from hadoctor.finding import Comparison, FactDifference, Hint, HintKind, Reported
+from hadoctor.model.clusters import Cluster
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.versions import Objects, config_objects, describe_edit, split_into_edits
 from hadoctor.phrase import listed
+from hadoctor.target import Targets
+from hadoctor.util.secrets import Masks
 
 
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
@@ -188,7 +206,8 @@ def _set_aside_nodes(snapshots: Snapshots) -> Iterator[PlannedState]:
             continue
         for node in cluster.nodes:
             applies = {
-                "standby": node.standby and not node.on_fail,
+                # Pacemaker itself puts a node in standby while it is pending, or after a failure.
+                "standby": node.standby and not (node.on_fail or node.pending),
                 "maintenance": node.maintenance or cluster.maintenance,
             }
             for state in filter(applies.get, applies):
@@ -259,8 +278,6 @@ def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
     }
     if not problems:
         return causes
-    from hadoctor.diagnosis.compare import NodeComparer
-
     comparer = NodeComparer(snapshots, list(problems.values()))
     return [
         cause._replace(leads=(*cause.leads, *comparer.hints_for(cause)))
@@ -270,3 +287,120 @@ def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
         else cause
         for n, cause in enumerate(causes)
     ]
+
+
+# How nodes differ from facts that were saved while they were healthy: `diagnose --compare`.
+
+_SET_BY_PACEMAKER = ("last-lrm-refresh", "dc-version")
+"""The cluster properties that Pacemaker and its tools change by themselves, and that are not compared."""
+
+
+class MismatchError(Exception):
+    """The saved facts are not those of these nodes. The text is for the user."""
+
+
+def compare_with_saved(
+    members: Sequence[Member], causes: Sequence[Cause], saved: Mapping[str, NodeSnapshot]
+) -> tuple[Comparison, ...]:
+    """Returns the comparison of each node with its saved facts.
+
+    `saved` maps the path of each file to its snapshot. Raises MismatchError if the files do not match the
+    nodes."""
+    results = tuple(_compare_node(causes, member, saved) for member in members)
+    if not any(result.path for result in results):
+        saved_names, live_names = (
+            listed(snapshot.name for snapshot in saved.values()),
+            listed(member.name for member in members),
+        )
+        raise MismatchError(f"these are the facts of {saved_names}, not of {live_names}")
+    return results
+
+
+def _compare_node(
+    causes: Sequence[Cause], live: Member, saved: Mapping[str, NodeSnapshot]
+) -> Comparison:
+    """Returns the comparison of one node with its saved facts, which is empty if there are none."""
+    node = live.facts.get(NodeSnapshot)
+    paths = _paths_for_node(node, saved) if isinstance(node, NodeSnapshot) else []
+    if not paths:
+        return Comparison(live.name)
+    if paths[1:]:
+        raise MismatchError(f"{listed(paths)} are all facts of {live.name}; name one of them")
+    (path,) = paths
+    earlier = make_member(path, saved[path], live.targets)
+    if _is_other_cluster(live.facts, earlier.facts):
+        raise MismatchError(f"these are the facts of a node {live.name} in another cluster")
+    flattened = flatten(live.facts), flatten(earlier.facts)
+    profile = symptom_profile(
+        (cause for cause in causes if is_current_problem(cause.findings)),
+        live.facts,
+    )
+    unsorted = [*_cib_differences(*flattened, live.targets), *differences_over_time(*flattened)]
+    differences = tuple(map(_describe_change, sort_by_relevance(unsorted, profile)))
+    # The facts and texts that only one of the two snapshots has, and that could not be compared.
+    one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
+    return Comparison(live.name, path, saved[path].collected_at, differences, one_sided)
+
+
+def _paths_for_node(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:
+    """Returns the paths of the saved facts that have the same short host name as `node`."""
+    name = node.name.partition(".")[0]
+    return [path for path, snapshot in saved.items() if snapshot.name.partition(".")[0] == name]
+
+
+def _is_other_cluster(live: Facts, saved: Facts) -> bool:
+    """Returns whether saved facts come from a node with the same name in another cluster.
+
+    Many clusters have a node1. If the machine is the same, another cluster name or nodelist is only a
+    difference to report."""
+    # `identity.machine` is a hash of /etc/machine-id.
+    machines = {
+        identity.machine
+        for facts in (live, saved)
+        if isinstance(identity := facts.get(Identity), Identity)
+    }
+    new, old = live.get(Corosync), saved.get(Corosync)
+    if len(machines) < 2 or isinstance(new, Unknown) or isinstance(old, Unknown):
+        return False
+    new_cluster, old_cluster = Cluster([new]), Cluster([old])
+    return new_cluster.name != old_cluster.name or bool(
+        new_cluster.hosts and new_cluster.hosts.isdisjoint(old_cluster.hosts)
+    )
+
+
+def _cib_differences(
+    live: FlatSnapshot, saved: FlatSnapshot, targets: Targets
+) -> Iterator[ItemDifference]:
+    """Yields the differences between the two CIBs. Passwords are masked as in saved facts, or they would
+    all differ."""
+    new, old = (
+        _cib_objects(Masks([snapshot.cib]).text(snapshot.cib), targets)
+        for snapshot in (live, saved)
+    )
+    if new is None or old is None:
+        return
+    for parts in split_into_edits(old, new):
+        if not all(part.name in _SET_BY_PACEMAKER for part in parts):
+            text = f"CIB, {describe_edit(parts, old, new)}"
+            yield ItemDifference(
+                SnapshotItem(text, collection=CIB, topic=SymptomTopic.RESOURCES), None
+            )
+
+
+def _cib_objects(cib: bytes, targets: Targets) -> Objects | None:
+    """Returns the objects in the configuration section of a CIB, or None if it cannot be read."""
+    pacemaker = pacemaker_of(NodeText(CIB, cib), targets) if cib else None
+    return config_objects(pacemaker.configuration) if pacemaker else None
+
+
+def _describe_change(difference: ItemDifference) -> FactDifference:
+    item = difference.item
+    # `_cib_differences` has already put the whole description into the label.
+    if item.collection == CIB:
+        text = item.label
+    elif item.value is None:
+        text = f"{item.label}: {'new' if difference.actual else 'gone'}"
+    else:
+        new, old = ((version.value or "empty") if version else "none" for version in difference)
+        text = f"{item.label}: {new} (was {old})"
+    return FactDifference(text, item.nature is Nature.STATE)

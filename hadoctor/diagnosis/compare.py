@@ -213,7 +213,7 @@ _ASSIGNMENT = re.compile(r"(?:export )?(\w+)=(.*)")
 
 
 def items_of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list[SnapshotItem]]]:
-    """Yields the name and the items of each text of a node, except the CIB, which `good_day` compares as a
+    """Yields the name and the items of each text of a node, except the CIB, which `changes` compares as a
     tree."""
     for name, text in node.texts.items():
         if name == ADDRESSES:

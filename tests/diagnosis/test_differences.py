@@ -7,8 +7,8 @@ from typing import NamedTuple
 import pytest
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, load, saved_kinds
+from hadoctor.diagnosis.changes import MismatchError, compare_with_saved
 from hadoctor.diagnosis.compare import items_of_facts
-from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
 from hadoctor.facts.compared import COMPARISON_SPECS
 from hadoctor.report.fold import fold
 
@@ -35,7 +35,8 @@ def leads(nodes, **options):
 
 def compared(now, then):
     saved = {f"{name}.json": load(json.dumps(one).encode()) for name, one in then.items()}
-    return {one.node: one for one in compare_with_saved(diagnosed(now), saved)}
+    report, snapshots, _ = diagnosed(now)
+    return {one.node: one for one in compare_with_saved(snapshots.members, report.causes, saved)}
 
 
 def texts(now, then):

@@ -47,6 +47,7 @@ from hadoctor.facts.node.applications import (
 )
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import (
+    POSTGRESQL_KINDS,
     CopyState,
     ReplicaReport,
     ReplicaReports,
@@ -428,7 +429,7 @@ REPLICATION_ERRORS = (
 )
 """Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
 RECENT_ERROR_SECONDS = 120
-PROMOTABLE = rb'"promotable"|<master '
+_PROMOTABLE = rb'"promotable"|<master '
 """Matches a CIB that may have a promotable resource."""
 _Verdict = tuple[CopyState, str]
 """The state of a replica, with the reason as a clause for a message, such as "it follows no primary"."""
@@ -472,7 +473,7 @@ def local_cluster(world: World, required_pattern: bytes) -> LocalCluster | Unkno
 
 
 def replica_reports(world: World) -> ReplicaReports | Unknown:
-    local = local_cluster(world, PROMOTABLE)
+    local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
         return local or ReplicaReports()
     # No failed query may make the whole fact unknown: a service that does not answer is recorded in its
@@ -668,6 +669,95 @@ def _check_on_primary(
     return state, f"the primary has not heard from it for {silence} s"
 
 
+# Asks a PostgreSQL primary about its replicas. Its agent only does so at each monitor, and ignores their lag.
+
+_SENDERS_QUERY = (
+    "SELECT application_name, state, coalesce(flush_lsn - '0/0', 0),"
+    " pg_current_wal_flush_lsn() - '0/0' FROM pg_stat_replication"
+)
+_SENDER_ROW = re.compile(r"(?m)^(.*)\|(\w+)\|(\d{1,20})\|(\d{1,20})$")
+_PSQL = (
+    "setpriv --reuid={user} --regid={user} --clear-groups"
+    " psql -XAtw --host={folder} --port={port} --dbname=template1"
+)
+"""The agents log in the same way: on the socket, as the server's account. The client is the one in the
+search path, as root must not run a program that the CIB names."""
+_PSQL_VALUES = {"user": r"[a-z_][\w-]{0,31}", "folder": _SCRIPT, "port": r"\d{1,5}"}
+
+
+def with_postgresql(known: ReplicaReports, world: World) -> ReplicaReports:
+    """Returns the reports with those of the PostgreSQL primaries on this node."""
+    world = optional(world)
+    local = local_cluster(world, _PROMOTABLE)
+    if not isinstance(local, LocalCluster):
+        return known
+    reports = (
+        report
+        for id_, replication in read_replications(local.cluster, local.pacemaker).by_id.items()
+        if replication.kind in POSTGRESQL_KINDS and replication.primaries == [local.node]
+        if (resource := local.pacemaker.resources.get(id_))
+        for report in _ask_postgresql(world, resource, [copy.node for copy in replication.replicas])
+    )
+    return known._replace(reports=(*known.reports, *reports))
+
+
+class _Sender(NamedTuple):
+    """A row of pg_stat_replication. Positions in the write-ahead log are in bytes."""
+
+    state: str
+    replica_position: int
+    primary_position: int
+
+
+def _ask_postgresql(
+    world: World, resource: Resource, replicas: list[str]
+) -> Iterator[ReplicaReport]:
+    """Yields a report for each replica, or nothing if the primary cannot be asked. A replica is current once
+    it has stored all that the primary had at the first query."""
+    senders = _read_senders(world, resource)
+    wanted = max((sender.primary_position for sender in (senders or {}).values()), default=0)
+    if senders and any(sender.replica_position < wanted for sender in senders.values()):
+        world.pause(CATCH_UP_SECONDS)
+        senders = _read_senders(world, resource)
+    if senders is None:
+        return
+    for node in replicas:
+        # Both agents require a replica to connect under the name of its node.
+        sender = senders.get(node.lower())
+        state, text = CopyState.CATCHING_UP, ""
+        if sender is None:
+            state, text = CopyState.BROKEN, "it is not connected to the primary"
+        elif sender.state != "streaming":
+            text = f"it is not streaming yet ({sender.state})"
+        elif sender.replica_position < wanted:
+            text = f"it is {wanted - sender.replica_position} bytes behind the primary"
+        else:
+            state = CopyState.FOLLOWS
+        yield ReplicaReport(resource.id, node, state, text, "pg_stat_replication", text)
+
+
+def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None:
+    """Returns the primary's connections to replicas by their names in lower case; None without an answer."""
+    service = service_of(resource)
+    user, port = next(iter(service.user), ""), next(iter(service.ports), "")
+    folders = (path for path in service.socket if not is_absent(world, f"{path}/.s.PGSQL.{port}"))
+    values = {"user": user, "folder": next(folders, ""), "port": port}
+    if not all(re.fullmatch(_PSQL_VALUES[name], value) for name, value in values.items()):
+        return None
+    result = world.run(*_PSQL.format(**values).split(), f"--command={_SENDERS_QUERY}")
+    if isinstance(result, Unknown) or not result.ok:
+        return None
+    rows = _SENDER_ROW.findall(result.out)
+    # An account without the right to see the statistics gets rows without a state.
+    if len(rows) != len(result.out.splitlines()):
+        return None
+    # A replica that has rebooted may still have its old connection. The one that is further ahead counts.
+    return {
+        name.lower(): _Sender(state, int(replica), int(primary))
+        for name, state, replica, primary in sorted(rows, key=lambda row: int(row[2]))
+    }
+
+
 REPLICA_PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
 """Also run by `cli.cluster_input`, which needs only a few of the probes."""
 PROBES = (
@@ -684,6 +774,7 @@ PROBES = (
 READS = (
     "/proc/drbd",
     "drbdsetup status --json",
+    f"{_PSQL.format(**_PSQL_VALUES)} --command={re.escape(_SENDERS_QUERY)}",
     f"grep -a -i -E {_GREP_ARGUMENTS}",
     f"ls -L {_SCRIPT} {_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",

@@ -21,7 +21,7 @@ from hadoctor.collect.probe.gather import (
     optional,
 )
 from hadoctor.collect.probe.log import cluster_state
-from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
+from hadoctor.collect.probe.pacemaker import IDLE, dc_state, initial_state, recheck_state
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import kind_of_symptom
@@ -159,6 +159,33 @@ def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) ->
 def _host_name(world: World) -> str:
     data = world.read("/proc/sys/kernel/hostname", 256)
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
+
+
+# The further questions of `diagnose --wait`, which an ordinary diagnosis does not take the time for.
+
+
+def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:
+    """Returns the node with what its PostgreSQL primaries say about their replicas now. The cluster counts
+    as `at_work` unless its controller says that it is idle."""
+    from hadoctor.collect.probe.applications import with_postgresql
+    from hadoctor.facts.node.replication import ReplicaReports
+
+    cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
+    if not isinstance(cluster, ClusterState):
+        return node
+    probes = [Probe(ClusterState, "controller", partial(_with_controller, cluster))]
+    if isinstance(replicas, ReplicaReports) and replicas.node:
+        probes.append(Probe(ReplicaReports, "PostgreSQL", partial(with_postgresql, replicas)))
+    watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
+    return node._replace(facts={**node.facts, **gather(world, watched).facts})
+
+
+def _with_controller(cluster: ClusterState, world: World) -> ClusterState:
+    if cluster.at_work or not cluster.dc:
+        return cluster
+    is_idle = dc_state(optional(world), cluster) == IDLE
+    # A transition may have ended since the state was read.
+    return recheck_state(world, cluster._replace(at_work=not is_idle), cluster)
 
 
 # Whether a node shows enough trouble to follow its packets, or to ask what has changed.
