@@ -5,14 +5,14 @@ text that could not be read."""
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, subjects
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import Unreachable
-from hadoctor.facts.logs.events import Event
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event
 from hadoctor.facts.node.cluster import ClusterState, FailedOn
 from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
 from hadoctor.facts.node.running import RunningMap
@@ -165,9 +165,26 @@ def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
         if not (isinstance(cluster, ClusterState) and cluster.failures):
             return node
         latest = log.now
-    probe = Probe(RecentLog, "recent log", partial(_read_recent_log, latest - RECENT_SECONDS))
+    # Later trouble must not hide why a node has been away for hours.
+    departures = _departure_times(cluster, log) if isinstance(cluster, ClusterState) else ()
+    since = min((latest, *departures)) - RECENT_SECONDS
+    probe = Probe(RecentLog, "recent log", partial(_read_recent_log, since))
     found = gather(world, [probe], timeout=RECENT_LOG_TIMEOUT).facts
     return node._replace(facts={**node.facts, **mask_messages(node._replace(facts=found)).facts})
+
+
+def _departure_times(cluster: ClusterState, log: Log) -> Iterator[float]:
+    """Yields for each node without Pacemaker the earliest time at which it can have left. A node on which
+    only Pacemaker was stopped is pending, and is not logged as lost."""
+    for node in cluster.nodes:
+        if node.type == "member" and not node.unclean and (node.pending or not node.online):
+            times = (
+                event.time
+                for event in log.events
+                if event.kind in ("joined", "lost") and event.values.get("peer") == node.name
+            )
+            unlogged = log.now - LOOKBACK_SECONDS if node.pending else log.now
+            yield max(filter(None, times), default=unlogged)
 
 
 def _read_recent_log(since: float, world: World) -> RecentLog | Unknown:

@@ -290,7 +290,8 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
         for cause in causes:
             stopped = cause.incident.absent if cause.incident and cause.incident.is_orderly else ()
             if host.name in stopped and host.kind is ConnectionFailure.OFF:
-                return host._replace(hint="it was probably switched off after its stop")
+                why = "it was stopped in an orderly way, and is probably switched off"
+                return host._replace(why=why, hint="")
             if any(
                 _explains_ssh_failure(reported, host, snapshots.local_member)
                 for reported in cause.findings

@@ -73,7 +73,8 @@ def diagnose(
     read. `history` has the incidents, if they are not in the logs of the snapshots."""
     members = snapshots.members
     inputs = [source for node in members for source in node.inputs]
-    inputs += (Input(host.name, "node", host.why) for host in snapshots.unreachable)
+    unreachable = [Input(host.name, "node", host.why) for host in snapshots.unreachable]
+    inputs += unreachable
     # The ssh route to each node (`node_results` has one entry for each). No routes are used if hadoctor ran
     # on a member of the cluster, which `local_member` then names.
     routes = (
@@ -87,13 +88,18 @@ def diagnose(
     )
     report = report._replace(findings=_reconciled(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)
+    snapshots = with_ssh_explained(snapshots, report.causes)
+    explained = {
+        unexamined: unexamined._replace(error=host.why)
+        for unexamined, host in zip(unreachable, snapshots.unreachable, strict=True)
+    }
     report = report._replace(
-        inputs=(*report.inputs, *snapshots.unreadable),
+        inputs=(*(explained.get(item, item) for item in report.inputs), *snapshots.unreadable),
         skipped=(*report.skipped, *_undecided_checks(report, members)),
         subjects=tuple(source for source in inputs if isinstance(source, Subject)),
         planned=planned_states(report.causes, snapshots),
     )
-    return Diagnosis(report, with_ssh_explained(snapshots, report.causes))
+    return Diagnosis(report, snapshots)
 
 
 def _reconciled(findings: Sequence[Reported]) -> tuple[Reported, ...]:

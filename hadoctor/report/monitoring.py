@@ -131,8 +131,13 @@ def _text(report: Report, status: PluginState) -> str:
     first = report.causes[0].findings if report.causes else ()
     named = first[0] if any(reported.severity is worst.severity for reported in first) else worst
     text = f"{counts}: " + "; ".join(filter(None, (report.account.headline, str(named))))
+    # The finding about an orderly stop gives its age itself.
+    incident = report.causes[0].incident if first and named is first[0] else None
+    told = {(node, "stopped") for node in (incident.absent if incident else ())}
+    untold = tuple(item for item in report.planned if (item.node, item.state) not in told)
+    planned = "; ".join(planned_clauses(untold))
     # A long finding must not push the planned work out of the line.
-    ending = f"; planned: {planned}"[: MAX_MESSAGE_LENGTH // 2] if planned else ""
+    ending = f"; {planned}"[: MAX_MESSAGE_LENGTH // 2] if planned else ""
     return text[: MAX_MESSAGE_LENGTH - len(ending)] + ending
 
 
