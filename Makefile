@@ -13,10 +13,10 @@ PACKAGES := corosync corosync-qdevice corosync-qnetd pacemaker pacemaker-cli-uti
 	resource-agents fence-agents python3-lxml libxml2-utils chrony nftables iptables ufw firewalld \
 	dbus openssh-server ethtool iproute2 util-linux procps iputils-ping iputils-arping sudo \
 	openssh-client systemd mmdebstrap debian-archive-keyring chromium chromium-driver rpm zsh fish mandoc neovim \
-	ansible-core redis-server
+	ansible-core redis-server prometheus
 COMMANDS := corosync corosync-qdevice corosync-qnetd crm crm_verify crm_simulate pcs sbd fence_apc \
 	xmllint chronyd nft iptables ufw firewall-cmd sshd ethtool ip nsenter pgrep ping arping sudo ssh systemctl \
-	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server
+	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server promtool
 # Packages that conflict with ufw, so they are only unpacked on nodes of the lab.
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent
@@ -89,8 +89,8 @@ $(VENV)/.dev: $(BIN)/python pyproject.toml
 	@touch $(BIN)/hadoctor $(VENV)/.dev
 
 # Installs the real programs on Debian and its derivatives, as root, without starting any service. sbd is
-# disabled again, as Pacemaker would not start without it at the next boot. So is Redis, which would open a
-# port. On other systems, tests that need these programs are skipped with a message.
+# disabled again, as Pacemaker would not start without it at the next boot. So are Redis and Prometheus, which
+# would open ports. On other systems, tests that need these programs are skipped with a message.
 POLICY := /usr/sbin/policy-rc.d
 programs:
 	@missing=; for name in $(COMMANDS); do \
@@ -103,7 +103,8 @@ programs:
 		apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
 			apt-get install -qq -y --no-install-recommends $(PACKAGES) && \
 		case "$$missing " in *" sbd "*) systemctl disable --quiet sbd sbd_remote;; esac && \
-		case "$$missing " in *" redis-server "*) systemctl disable --quiet redis-server;; esac; \
+		case "$$missing " in *" redis-server "*) systemctl disable --quiet redis-server;; esac && \
+		case "$$missing " in *" promtool "*) systemctl disable --quiet prometheus;; esac; \
 	else echo "not installed:$$missing; the tests that need them will be skipped"; fi
 	@mkdir -p $(DEBIAN); cd $(DEBIAN); for name in $(ASIDE); do \
 		ls $${name}_*.deb >/dev/null 2>&1 || ! command -v apt-get >/dev/null || \

@@ -36,7 +36,8 @@ def build(out: Path, stage: Path, release: int) -> None:
         (stage / script.name).write_text(script.read_text().replace("@FIND_PYTHON@\n", find_python))
     shutil.copytree(HERE.parent / "docs", stage / "doc", copy_function=shutil.copyfile)
     shutil.copyfile(HERE.parent / "LICENSE", stage / "doc/copyright")
-    shutil.copyfile(HERE / "ansible/diagnose.yml", stage / "doc/diagnose.yml")
+    for sample in (*HERE.glob("ansible/*.yml"), *HERE.glob("prometheus/*.yml")):
+        shutil.copyfile(sample, stage / "doc" / sample.name)
     nfpm = Path(sysconfig.get_path("scripts"), "nfpm")
     values = {"PACKAGER": "hadoctor", **os.environ, "VERSION": __version__, "RELEASE": str(release)}
     for kind in ("deb", "rpm"):
