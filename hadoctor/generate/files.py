@@ -43,6 +43,7 @@ from hadoctor.model.distributions import (
 )
 from hadoctor.model.firewall.managers import mentions_path
 from hadoctor.model.host_files import remove_host_names
+from hadoctor.model.pacemaker.services import catalogue_entry
 from hadoctor.repair.disk import digest
 from hadoctor.source import Source
 from hadoctor.target import Targets
@@ -383,14 +384,14 @@ def _merge_hosts(data: bytes, before: bytes) -> bytes:
     text = before.decode("latin-1")
     wanted = [
         (address, name)
-        for address, name in _hosts_entries(data.decode())
+        for address, name in hosts_entries(data.decode())
         if not _is_loopback(address)
     ]
     names = {name.lower() for _, name in wanted}
-    existing = {(address, name.lower()) for address, name in _hosts_entries(text)}
+    existing = {(address, name.lower()) for address, name in hosts_entries(text)}
     wrong = [
         (address, name)
-        for address, name in _hosts_entries(text)
+        for address, name in hosts_entries(text)
         if _is_loopback(address) and name.lower() in names
     ]
     missing = [
@@ -403,7 +404,7 @@ def _merge_hosts(data: bytes, before: bytes) -> bytes:
     return (kept + separator + added if added else kept).encode("latin-1")
 
 
-def _hosts_entries(text: str) -> list[tuple[str, str]]:
+def hosts_entries(text: str) -> list[tuple[str, str]]:
     """Returns a pair of address and name for each name in a hosts file."""
     rows = [re.sub(r"#.*", "", line).split() for line in text.split("\n")]
     return [(row[0], name) for row in rows for name in row[1:]]
@@ -444,6 +445,9 @@ NATIVE_TOOLS = Shell.NONE
 """Builds commands that use neither crmsh nor pcs, but Pacemaker's own tools. Every node has those tools,
 while it may have only one of crmsh and pcs."""
 MAINTENANCE = "maintenance-mode"
+_HERE = "In this folder"
+_EVERY_NODE = "On every node"
+_WAIT_UNTIL_IDLE = "crm_resource --wait"
 
 
 def readme(
@@ -455,18 +459,22 @@ def readme(
     """Returns the README. `allowed` has the findings permitted by --allow, and `known` the codes that
     `diagnose` will report on the healthy cluster."""
     steps: list[Lines] = [
-        _copy_step(),
-        _authkey_step(cluster),
+        *([_authkey_step()] if cluster.encrypted else []),
+        _copy_step(cluster),
+        _check_step(cluster),
+        _stop_step(),
         _install_step(cluster),
+        *([_quorum_device_step(cluster, cluster.device.host)] if cluster.device else []),
         _resources_step(cluster),
+        _test_step(cluster, known),
     ]
     lines = [f"# Cluster {cluster.name}: {', '.join(node.name for node in cluster.nodes)}", ""]
     lines += [*_preface(cluster), *_preparations(cluster)]
-    for number, step in enumerate([*steps, _test_step(cluster, known)], 1):
+    for number, step in enumerate(steps, 1):
         first_line, *other_lines = step
         lines += [f"{number}. {first_line}", *(f"   {line}".rstrip() for line in other_lines), ""]
     lines += [*_choices_section(chosen, allowed), *_LATER_CHANGES]
-    return "\n".join([*lines, ""])
+    return re.sub(r"\n{3,}", "\n\n", "\n".join([*lines, ""]))
 
 
 def _preface(cluster: Description) -> Lines:
@@ -480,7 +488,7 @@ def _preface(cluster: Description) -> Lines:
     yield "Every node needs corosync, pacemaker, crmsh or pcs, and the agents of the resources"
     yield f"({', '.join(_agents(cluster))})."
     yield "`hadoctor generate` made these files from cluster.toml. To change them, edit cluster.toml"
-    yield "and run it again."
+    yield "and run it again. Follow the steps as root, and finish each on all nodes before the next."
     yield ""
 
 
@@ -528,81 +536,122 @@ def _agents(cluster: Description) -> list[str]:
     return list(dict.fromkeys(agents)) or ["none yet"]
 
 
-def _copy_step() -> Lines:
-    yield "Copy this folder to every node."
-    yield "Check: `sha256sum -c SHA256SUMS` prints OK there for each file."
-    yield ""
-    yield "If a cluster already runs on the nodes (Debian starts one with a single node when it installs"
-    yield "corosync), first run the scripts of step 3: they find all other obstacles, then stop without any"
-    yield "change. To keep the resources of that cluster running meanwhile, run"
-    yield f"`{NATIVE_TOOLS.set_property(MAINTENANCE, 'true')}`. Then stop it on all nodes:"
-    yield "`systemctl stop pacemaker corosync`."
-    yield "Check: `pidof corosync` prints nothing."
+def _commands(place: str, *commands: str) -> Lines:
+    """Yields a block of commands, after a line that says where to type them."""
+    yield from ("", f"{place}:", "", "```sh", *commands, "```", "")
 
 
-def _authkey_step(cluster: Description) -> Lines:
-    if not cluster.encrypted:
-        yield "You don't need a key, as traffic between the nodes is neither encrypted nor authenticated."
-        return
-    yield "All nodes need the same key. With `--authkey`, it is the file `authkey` in this folder, and step 3"
-    yield "installs it. Otherwise create it on one node with `corosync-keygen`, and copy it from"
-    yield "/etc/corosync/authkey to the other nodes with `scp -p`. Only root may read it: anyone who has the"
-    yield "key can join the cluster."
-    yield "Check after step 3: `sha256sum /etc/corosync/authkey` prints the same on all nodes. Then delete"
-    yield "`authkey` from this folder."
+def _run_scripts(cluster: Description, option: str = "") -> Lines:
+    commands = (f"sh install-{node.name}.sh{option}  # on {node.name}" for node in cluster.nodes)
+    return _commands("On each node, its own line", *commands)
+
+
+def _wait_for_nodes(cluster: Description) -> str:
+    """Returns a command that waits until all nodes have joined Pacemaker, for five minutes at most."""
+    joined = '$(cibadmin -Q -o status | grep -c "node_state.* join=.member")'
+    return f"timeout 300 sh -c 'until [ {joined} = {len(cluster.nodes)} ]; do sleep 1; done'"
+
+
+def _node_folder(cluster: Description) -> str:
+    return f"/root/hadoctor-{cluster.name}"
+
+
+def _authkey_step() -> Lines:
+    yield "Create the key, unless this folder has it already. Anyone who has it can join the cluster."
+    yield "Skip this step if the nodes already share an /etc/corosync/authkey that you want to keep."
+    yield from _commands(
+        _HERE, "test -e authkey || (umask 277; head -c 256 /dev/urandom > authkey)"
+    )
+
+
+def _copy_step(cluster: Description) -> Lines:
+    folder = _node_folder(cluster)
+    yield f"Copy this folder to {folder} on every node, for example with ssh."
+    # The name of a cluster has no characters that the remote shell would interpret.
+    unpack = f"mkdir -p {folder} && tar -xof - -C {folder}"
+    logins = (f"root@{node.addresses[0]}" for node in cluster.nodes)
+    yield from _commands(_HERE, *(sh("tar -cf - . | ssh {} {}", login, unpack) for login in logins))
+
+
+def _check_step(cluster: Description) -> Lines:
+    yield "Check the copies and the nodes. This changes nothing. Stay in that folder for the other steps."
+    enter = sh("cd {}", _node_folder(cluster))
+    yield from _commands(_EVERY_NODE, enter, "sha256sum --check --quiet SHA256SUMS")
+    yield from _run_scripts(cluster, " --check")
+
+
+def _stop_step() -> Lines:
+    yield "Stop any cluster that runs on the nodes. Debian and Ubuntu start a sample cluster when they"
+    yield "install corosync. If yours has resources that must keep running, first run"
+    yield f"`{NATIVE_TOOLS.set_property(MAINTENANCE, 'true')}`."
+    yield from _commands(_EVERY_NODE, "systemctl stop pacemaker corosync")
 
 
 def _install_step(cluster: Description) -> Lines:
-    names = ", ".join(f"`sh install-{node.name}.sh`" for node in cluster.nodes)
-    yield f"On each node, run the script that has its name: {names}."
-    yield "It asks before each change, keeps a copy of what it replaces, and can be run again."
-    count = len(cluster.nodes)
-    yield f"Check at the end: `corosync-quorumtool -s` prints `Nodes: {count}` and `Quorate: Yes`;"
-    links = f"{cluster.links} {'ring' if cluster.corosync_2 else 'link'}{'s' * (cluster.links > 1)}"
-    if cluster.corosync_2:
-        yield f"`corosync-cfgtool -s` shows {links}, `active with no faults`;"
-    else:
-        yield f"`corosync-cfgtool -n` shows {links} to each other node, `enabled connected`;"
-    if cluster.encrypted:
-        yield "`corosync-cmapctl totem.crypto_cipher` prints aes256;"
-    yield f"`crm_mon --one-shot` shows {count} nodes online, after half a minute at most."
-    if cluster.firewall != "none":
+    yield "Install the files and start the cluster. The script asks before each change, keeps a copy of"
+    yield "what it replaces, and can be run again."
+    if cluster.firewall != NONE:
         yield f"The firewall ({cluster.firewall}) accepts cluster traffic only from the nodes."
         yield f"Open to everyone: {', '.join(cluster.open) or 'nothing'}."
         if cluster.workload:
             ports = dict.fromkeys(f"tcp/{flow.ports('-')}" for flow in replication_traffic(cluster))
             yield f"Open between the nodes' addresses in cluster.toml: {', '.join(ports)}."
         if cluster.all_addresses:
-            address_names = ", ".join(floating.name for floating in cluster.all_addresses)
-            yield f"To make the services on {address_names} reachable, add their ports to host.open."
+            yield "If clients need other ports, add them to host.open in cluster.toml."
         if not cluster.pcsd:
             yield "To manage the cluster with pcs, set host.pcsd = true: it needs tcp/2224 between the nodes."
-    if cluster.device:
-        yield ""
-        host = cluster.device.host
-        yield f"For the quorum device, run corosync-qnetd on {host} and open tcp/5403 there. Then,"
-        yield "on one node, create the certificates (this connects to all hosts as root, by ssh):"
-        nodes = [node.name for node in cluster.nodes]
-        yield sh("`corosync-qdevice-net-certutil -Q -n {} {} {}`.", cluster.name, str(host), nodes)
-        yield "Finally run the scripts again on every node: they start corosync-qdevice."
-        yield "Check: `corosync-qdevice-tool -s` prints `State: Connected`."
+    yield from _run_scripts(cluster)
+    yield "Wait until all nodes are online, which takes about half a minute."
+    links = f"{cluster.links} {'ring' if cluster.corosync_2 else 'link'}{'s' * (cluster.links > 1)}"
+    yield from _commands(
+        f"On {cluster.nodes[0].name}",
+        _wait_for_nodes(cluster),
+        f"corosync-quorumtool -s  # Nodes: {len(cluster.nodes)}, Quorate: Yes",
+        f"corosync-cfgtool -s  # {links}, active with no faults"
+        if cluster.corosync_2
+        else f"corosync-cfgtool -n  # {links} to each other node, enabled connected",
+        *(["corosync-cmapctl totem.crypto_cipher  # aes256"] if cluster.encrypted else []),
+    )
+    if cluster.encrypted:
+        yield "The key is now in /etc/corosync. Delete its copies, also the one in the original folder."
+        yield from _commands(_EVERY_NODE, sh("rm -f {}", f"{_node_folder(cluster)}/authkey"))
+
+
+def _quorum_device_step(cluster: Description, host: str) -> Lines:
+    yield f"For the quorum device, run corosync-qnetd on {host} and open tcp/5403 there. Then create the"
+    yield "certificates, which connects to all hosts as root, by ssh. The scripts start corosync-qdevice."
+    names = [node.name for node in cluster.nodes]
+    certify = sh("corosync-qdevice-net-certutil -Q -n {} {} {}", cluster.name, host, names)
+    yield from _commands(f"On {names[0]}", certify)
+    yield from _run_scripts(cluster)
+    yield from _commands(_EVERY_NODE, "corosync-qdevice-tool -s  # State: Connected")
+
+
+def _stop_services(cluster: Description) -> Lines:
+    """Yields the commands that stop the services outside the cluster."""
+    for service in cluster.services:
+        if service.unit:
+            yield sh("systemctl stop -- {}", service.unit)
+        elif entry := catalogue_entry(service.agent):
+            # An OCF agent starts the service without its unit, whose name depends on the distribution.
+            disable = "if systemctl cat {} >/dev/null 2>&1; then systemctl disable --now {}; fi"
+            yield from (sh(disable, unit, unit) for unit in entry.units)
 
 
 def _resources_step(cluster: Description) -> Lines:
-    units = [service.unit for service in cluster.services if service.unit]
-    if units:
-        stop = sh("systemctl stop -- {}", [*dict.fromkeys(units)])
-        yield f"Stop the services on all nodes, as the cluster will start them: `{stop}`."
-    yield "When all nodes are online, load the resources once, on one node:"
-    yield "`crm configure load update cluster.crm`, or with pcs `sh cluster.pcs.sh`."
-    yield (
-        f"If the cluster is in maintenance mode, end it:"
-        f" `{NATIVE_TOOLS.set_property(MAINTENANCE, 'false')}`."
+    if stops := dict.fromkeys(_stop_services(cluster)):
+        yield "Stop the services, as the cluster will start them."
+        yield from _commands(_EVERY_NODE, *stops)
+    yield "Load the resources, and end the maintenance mode in case you have set it."
+    yield from _commands(
+        f"On {cluster.nodes[0].name}",
+        "crm configure load update cluster.crm  # with pcs: sh cluster.pcs.sh",
+        NATIVE_TOOLS.set_property(MAINTENANCE, "false"),
+        _WAIT_UNTIL_IDLE,
+        "crm_mon --one-shot --inactive",
     )
     healthy = cluster.workload.healthy if cluster.workload else "everything `Started`"
-    yield from _wrap(
-        f"Check: `crm_mon --one-shot --inactive` shows {healthy}, and no failed actions."
-    )
+    yield from _wrap(f"Check: crm_mon shows {healthy}, and no failed actions.")
     for floating in cluster.all_addresses:
         show = sh("ip address show to {}", str(floating.address))
         yield f"`{show}` prints a line on the node that has {floating.name}."
@@ -611,27 +660,30 @@ def _resources_step(cluster: Description) -> Lines:
 def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
     exceptions = f" but {', '.join(expected_codes)}" if expected_codes else ""
     yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
+    first, last = cluster.nodes[0].name, cluster.nodes[-1].name
+    tests = ["hadoctor diagnose"]
     if cluster.workload:
         yield from _wrap(cluster.workload.takeover)
         yield f"`{NATIVE_TOOLS.standby('NODE')}` moves everything off a node,"
         yield f"`{NATIVE_TOOLS.online('NODE')}` brings it back online."
     elif cluster.addresses:
-        name = cluster.nodes[0].name
+        yield "The drill puts a node on standby, measures the outage, and brings it back online."
         ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
         # With several addresses, which may be on different nodes, `hadoctor drill` has to be told the node.
-        node_argument = f" {name}" if len(cluster.addresses) > 1 else ""
-        yield (
-            f"`hadoctor drill{node_argument}{ignored}` puts a node on standby, measures the outage,"
-            " and brings it"
-        )
-        yield "back online."
-        yield f"By hand: `{NATIVE_TOOLS.standby(name)}` moves the resources of {name} to another node,"
-        yield f"`{NATIVE_TOOLS.online(name)}` brings {name} back online."
+        node_argument = f" {first}" if len(cluster.addresses) > 1 else ""
+        tests.append(f"hadoctor drill{node_argument}{ignored}")
+    yield from _commands(f"On {first}", *tests)
     if cluster.fenced:
-        yield f"Fence each node once: `{NATIVE_TOOLS.standby('NODE')}`, then on another node"
-        yield "`stonith_admin --reboot NODE`."
-        yield "Check: the right machine reboots, and comes back online. Then run"
-        yield f"`{NATIVE_TOOLS.online('NODE')}`."
+        yield f"Test the fencing. **This reboots {last}.**"
+        yield from _commands(
+            f"On {first}",
+            NATIVE_TOOLS.standby(last),
+            _WAIT_UNTIL_IDLE,
+            sh("stonith_admin --reboot {}", last),
+            _wait_for_nodes(cluster),
+            NATIVE_TOOLS.online(last),
+        )
+        yield "Check: the right machine reboots, and comes back online. Repeat this for each node."
 
 
 def _choices_section(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:

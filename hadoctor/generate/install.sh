@@ -1,21 +1,24 @@
 
 usage() {
     cat <<END
-usage: sh install-$NODE.sh [--yes] [--no-start]
+usage: sh install-$NODE.sh [--check] [--yes] [--no-start]
 
 Installs the files of cluster $CLUSTER on node $NODE. It asks before each change and keeps copies of replaced files
 in /var/backups. You can run it again. It never stops, restarts or reconfigures a running cluster.
 
+  --check     only look for obstacles, other than a running cluster; change nothing
   --yes       do not ask
   --no-start  do not start the cluster, now or at boot
 END
 }
 
 here=$(cd "$(dirname "$0")" && pwd)
+check=
 yes=
 start=1
 for word; do
     case $word in
+        --check) check=1 ;;
         --yes) yes=1 ;;
         --no-start) start= ;;
         -h|--help) usage; exit 0 ;;
@@ -273,6 +276,11 @@ case $FIREWALL in
         ;;
 esac
 
+if [ -n "$check" ]; then
+    say "no obstacle found on $NODE; nothing was changed"
+    exit 0
+fi
+
 # --- is another cluster running? Checked last, so that nobody stops it only to see this script fail for another reason
 
 if pidof corosync >/dev/null; then
@@ -435,6 +443,10 @@ case $FIREWALL in
         if put "$here/nftables.conf" "$file" 755; then
             nft -f "$file" || stop "nft cannot load $file"
             lasts "$here/nftables.conf"
+            # systemd refuses to reload a unit that is not active.
+            if [ -n "$start" ] && [ -n "$unit" ] && ! systemctl is-active -q "$unit" && ask "start $unit"; then
+                systemctl start "$unit" || stop "$unit does not start: journalctl -u $unit"
+            fi
         fi
         ;;
     iptables)

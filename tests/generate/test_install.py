@@ -214,6 +214,14 @@ def test_another_service_changes_the_firewall_at_boot(other: str, tmp_path: Path
     assert f"{other} also changes the firewall at boot" in said
 
 
+@pytest.mark.parametrize(("firewall", "code"), [("nftables", 0), ("iptables", 1)])
+def test_a_check_changes_nothing(firewall: str, code: int, tmp_path: Path) -> None:
+    host = Host(tmp_path / "host", SYSTEMS["Debian"].files)
+    before = host.changed()
+    done = host.run("sh", written(tmp_path / "made", described(firewall)), "--check", "--yes")
+    assert (done.returncode, host.changed()) == (code, before)
+
+
 def test_proxmox(tmp_path: Path) -> None:
     managed = {"etc/pve/corosync.conf": "totem {\n}\n"}
     said = refused(tmp_path, managed, described("none"))

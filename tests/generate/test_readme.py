@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import re
+import subprocess
+from pathlib import Path
+
 import pytest
 
 from hadoctor.generate.files import generate
@@ -29,20 +33,28 @@ def test_a_service_is_stopped_before_the_cluster_starts_it() -> None:
     address = '[[addresses]]\nip = "10.0.0.9"\nservices = [{ agent = "systemd:web" }]\n[fencing]'
     said = steps(GOOD.replace("[fencing]", address))
     order = (
-        "`systemctl stop web`",
+        "systemctl stop web\n",
         "load update",
         "maintenance-mode --update false",
         "everything `Started`",
     )
     places = [said.index(words) for words in order]
     assert places == sorted(places)
-    assert "`hadoctor drill --ignore FEN001,QUO005`" in said
+    assert "hadoctor drill --ignore FEN001,QUO005\n" in said
+
+
+def test_the_first_step_creates_a_key_only_once(tmp_path: Path) -> None:
+    command, key = steps(GOOD).split("```")[1].removeprefix("sh"), tmp_path / "authkey"
+    subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True)
+    first = key.read_bytes()
+    subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True)
+    assert (key.read_bytes(), len(first), key.stat().st_mode & 0o777) == (first, 256, 0o400)
 
 
 def test_each_command_is_there_with_pcs_too() -> None:
     """RHEL has no crm shell, so `crm` is only mentioned together with an alternative."""
     text = steps(GOOD.replace('"none"', '"fence_xvm"'))
-    lines = [line for line in text.splitlines() if "`crm " in line]
+    lines = [line for line in text.splitlines() if re.search(r"[` ]crm ", line)]
     assert lines
     assert all("with pcs" in line for line in lines)
 
