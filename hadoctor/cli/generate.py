@@ -190,10 +190,18 @@ class OutputOptions(NamedTuple):
 def _generate_interactively(options: OutputOptions) -> None:
     """Asks for the description on the terminal, and generates the files."""
     from hadoctor.cli.generate_folder import SavedAnswers, answers_path, ask_for_description
+    from hadoctor.generate.values import toml
 
+    given = {"key": "yes"} if options.authkey else {}
+    if options.describe or options.diff is not None:
+        given = {"key": "no", "folder": ""}
+    elif options.into is not None:
+        given["folder"] = options.into
     answers = SavedAnswers(answers_path())
     with answers.reporting_on_abort():
-        _generate(DescriptionText(ask_for_description(answers)), options, answers)
+        request = ask_for_description(answers, given)
+        options = options._replace(into=request.folder, authkey=request.authkey)
+        _generate(DescriptionText(toml(request.description)), options, answers)
     answers.delete_file()
 
 
@@ -229,26 +237,21 @@ def _generate(
 def _write_or_list(
     write: Callable[[str], None], into: str | None, answers: SavedAnswers | None, names: list[str]
 ) -> None:
-    """Writes the files to the folder `into`, or asks for a folder. If neither is possible, it only lists
-    their names."""
-    from hadoctor.cli.generate_folder import FolderError
+    """Writes the files to the folder `into`; if that fails, an interactive run asks for another. Without a
+    folder, it only lists their names."""
+    from hadoctor.cli.generate_folder import FolderError, ask_for_folder
 
-    if into is None and answers is None:
+    if into is None:
         print("\n".join(names))
         print_text("Dry run, nothing was written. To write these files: -o FOLDER")
         return
     try:
-        if into is not None:
-            write(into)
-            return
+        write(into)
     except FolderError as error:
         if answers is None:
             fail(str(error), error.code)
         say(str(error))
-    if answers is not None:
-        from hadoctor.cli.generate_folder import ask_for_folder
-
-        ask_for_folder(answers["name"], write)
+        ask_for_folder(write)
 
 
 def _describe(description_text: DescriptionText) -> NoReturn:

@@ -13,7 +13,7 @@ from contextlib import contextmanager, suppress
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.terminal import show_prompt
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.generate.ask import SECRET_KEY_PREFIX, ask_all, read_host_defaults
+from hadoctor.generate.ask import SECRET_KEY_PREFIX, Request, ask_all, upgraded_answers
 from hadoctor.generate.files import MANIFEST_NAME, manifest, plan_changes, raise_config_version
 from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError, toml
@@ -152,7 +152,7 @@ class SavedAnswers(UserDict[str, str]):
 
     def __init__(self, path: str) -> None:
         super().__init__()
-        self.data = _read_answers(path)
+        self.data = upgraded_answers(_read_answers(path))
         self._path = path
         self._save_error = ""
         """Why the answers could not be saved; empty if they were."""
@@ -200,27 +200,29 @@ def answers_path() -> str:
     return os.path.join(state, "hadoctor", "generate-answers.toml")
 
 
-def ask_for_description(answers: SavedAnswers) -> str:
-    """Asks all questions, and returns a valid description. If the answers do not fit together, it asks
-    again."""
+def ask_for_description(answers: SavedAnswers, given: Mapping[str, str]) -> Request:
+    """Asks all questions, and again until the answers give a valid description. `given` has the settings
+    that the command line has decided."""
     if answers:
         _say("Continuing with your earlier answers: Enter takes the one in brackets.")
-    defaults = read_host_defaults(Machine())
     while True:
-        text = toml(ask_all(ask, defaults, answers))
+        request = ask_all(ask, Machine(), answers, given)
         try:
-            read(text)
+            read(toml(request.description))
         except DescriptionError as error:
             for problem in error.problems:
                 _say(f"error: {problem.message}")
             _say("Please correct your answers: Enter takes the one in brackets.")
         else:
-            return text
+            return request
 
 
 def ask(question: str, default: str) -> str:
     """Asks until the answer is valid UTF-8, and returns it or the default. The question goes to standard
     error, as the output may be redirected to a file."""
+    *preface, question = question.split("\n")
+    for row in preface:
+        _say(row)
     while True:
         suffix = f" [{default}]" if default else ""
         show_prompt(printable(f"{question}{suffix}:"), sys.stderr)
@@ -233,15 +235,15 @@ def ask(question: str, default: str) -> str:
             _say("This is not UTF-8: check the encoding of the terminal.")
 
 
-def ask_for_folder(name: str, write: Callable[[str], None]) -> None:
-    """Asks for the folder until the files are written. `name`, the name of the cluster, is the default."""
+def ask_for_folder(write: Callable[[str], None]) -> None:
+    """Asks for another folder until the files are written."""
     while True:
         try:
-            write(ask("Folder to write the files to", name))
+            if folder := ask("Folder to write the files to", ""):
+                write(folder)
+                return
         except FolderError as error:
             _say(f"hadoctor: {error}")
-        else:
-            return
 
 
 def confirm(question: str) -> bool:

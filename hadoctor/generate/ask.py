@@ -1,20 +1,25 @@
 """Asks questions to build the description of a new cluster, the TOML data from which its files are generated.
 
-The defaults come from this host and from earlier answers. A question is repeated until the answer is valid.
+It asks only what this host cannot tell and what has no safe default. The other settings are assumed, and are
+listed in the last question, where they can be changed. A question is repeated until the answer is valid.
 The whole description is then read and checked like one from a file."""
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
-from collections.abc import Callable, MutableMapping
+from collections.abc import Callable, Iterator, Mapping, MutableMapping
+from itertools import count, takewhile
 from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.firewall import firewall_units
+from hadoctor.collect.probe.outage import configured_ports
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown, interfaces
 from hadoctor.facts.interfaces import HostAddress
 from hadoctor.generate.description import FIREWALLS, NONE, NodeSpec, transports
+from hadoctor.generate.files import hosts_entries
 from hadoctor.generate.read import CLUSTER_NAME, OPEN_PORT
 from hadoctor.generate.read_nodes import (
     FENCE_AGENT,
@@ -23,16 +28,18 @@ from hadoctor.generate.read_nodes import (
     NODE_NAME,
     SERVICE_AGENT,
     read_fencing,
+    read_nodes,
 )
 from hadoctor.generate.values import Form, TomlPositions, Values, is_address
-from hadoctor.model.address import parse
+from hadoctor.model.address import Literal, parse
 from hadoctor.model.distributions import BOOT_FILES
+from hadoctor.model.pacemaker.services import catalogue_entry, fill_in
 from hadoctor.phrase import either
 from hadoctor.source import Source
 from hadoctor.target import COROSYNC_2, DEFAULT, Target
 
 Ask = Callable[[str, str], str]
-"""Asks a question with its default and returns the answer."""
+"""Asks a question with its default and returns the answer. The question may have several lines."""
 Answers = MutableMapping[str, str]
 """The answers by the key of the question."""
 Check = Callable[[str], str]
@@ -43,6 +50,7 @@ SECRET_KEY_PREFIX = "device "
 passwords."""
 NONE_ANSWER = "-"
 """The answer that means "none" when an empty answer would select the default."""
+_MAX_BYTES = 1 << 20
 
 
 class HostDefaults(NamedTuple):
@@ -55,15 +63,32 @@ class HostDefaults(NamedTuple):
     corosync: Target = DEFAULT
 
 
+class Assumption(NamedTuple):
+    """A setting that has no question of its own."""
+
+    value: str
+    reason: str
+    check: Check
+
+
+class Request(NamedTuple):
+    """What the user wants to have generated."""
+
+    description: Data
+    folder: str
+    authkey: bool
+
+
 class Questions:
     """Asks questions and remembers the answers, which are the defaults when it asks again."""
 
     def __init__(self, ask: Ask, answers: Answers) -> None:
         self._ask = ask
         self._answers = answers
+        self._asked: set[str] = set()
 
     def ask_until_valid(
-        self, key: str, question: str, default: str, check: Check, *, none: str = ""
+        self, key: str, question: str, check: Check, *, default: str = "", none: str = ""
     ) -> str:
         """Repeats the question until the answer is valid. `key` identifies the question in the remembered
         answers. If `none` is given, an empty answer is allowed, and `none` tells the user what it means."""
@@ -80,50 +105,151 @@ class Questions:
                 return answer
             error += ". "
 
+    def ask_once(self, key: str, question: str, check: Check) -> str:
+        """Returns the answer to an optional question, which is asked only at the first call."""
+        if key not in self._asked:
+            self._asked.add(key)
+            self.ask_until_valid(key, question, check, none="none")
+        return self._answers[key]
 
-def ask_all(ask: Ask, host_defaults: HostDefaults, answers: Answers | None = None) -> Data:
-    """Asks all questions and returns the description as TOML data. `answers` holds earlier answers; new
-    ones are added to it immediately."""
-    questions = Questions(ask, {} if answers is None else answers)
-    ask_until_valid = questions.ask_until_valid
-    cluster: Data = {
-        "name": ask_until_valid("name", "Cluster name", "cluster", _check_form(CLUSTER_NAME))
-    }
-    usable = transports(host_defaults.corosync)
-    transport_names = tuple(usable)
-    transport = ask_until_valid(
-        "transport",
-        f"Transport, {either(transport_names)}",
-        transport_names[0],
-        _check_choice(transport_names),
+    def has_answer(self, key: str) -> bool:
+        return key in self._answers
+
+    def settings(self, assumptions: Mapping[str, Assumption]) -> dict[str, str]:
+        """Returns the value of each setting: the user's, or else the assumed one."""
+        return {key: self._answers.get(key, assumed.value) for key, assumed in assumptions.items()}
+
+    def confirm(self, heading: str, assumptions: Mapping[str, Assumption]) -> bool:
+        """Lists the settings, and returns whether the user accepts them. Otherwise one has been changed."""
+        rows = {
+            f"{key}={value or NONE_ANSWER}": (
+                "your answer" if key in self._answers else assumptions[key].reason
+            )
+            for key, value in self.settings(assumptions).items()
+        }
+        table = "".join(f"  {setting:<24}  {reason}\n" for setting, reason in rows.items())
+        preface = f"\n{heading}\nAssumed:\n{table}"
+        while True:
+            answer = self._ask(f"{preface}Enter to accept, or SETTING=VALUE to change one", "")
+            if answer in ("", "y", "yes"):
+                return True
+            key, equals, value = (part.strip() for part in answer.partition("="))
+            value = "" if value == NONE_ANSWER else value
+            error = _check_choice(tuple(assumptions))(key) or (
+                assumptions[key].check(value) if equals else f"Write it as {key}=VALUE"
+            )
+            if not error:
+                self._answers[key] = value
+                return False
+            preface = f"{error}. "
+
+
+def ask_all(ask: Ask, world: World, answers: Answers, given: Mapping[str, str]) -> Request:
+    """Asks all questions on the host `world`. `answers` holds earlier answers; new ones are added to it
+    immediately. `given` has the settings that the command line has decided."""
+    questions, host = Questions(ask, answers), read_host_defaults(world)
+    nodes = _ask_nodes(questions, host, _hosts_file_addresses(world))
+    addresses = _ask_floating_ips(questions, host)
+    fencing = _ask_fencing(questions, [node["name"] for node in nodes])
+    agents = [service["agent"] for address in addresses for service in address["services"]]
+    heading = "Nodes: " + " ".join(
+        f"{node['name']}={','.join(node['addresses'])}" for node in nodes
     )
-    if transport != "knet":
-        cluster["transport"] = transport
-    nodes = _ask_nodes(questions, host_defaults, usable[transport].links)
-    data: Data = {"cluster": cluster, "nodes": nodes}
-    if host_defaults.corosync != DEFAULT:
-        data["versions"] = {"corosync": host_defaults.corosync.name}
-    # Only an even number of nodes can split into equal halves, between which a quorum device decides.
-    if len(nodes) % 2 == 0:
-        question = "Host of a quorum device, outside of the cluster"
-        device_host = ask_until_valid("quorum device", question, "", _check_form(HOST), none="none")
-        if device_host:
-            data["quorum"] = {"device": device_host}
-    addresses = _ask_floating_ips(questions, host_defaults)
+    # A change of one setting can affect others, so the assumptions are made again after each.
+    while True:
+        assumptions = _assume_cluster(host, len(nodes), agents)
+        settings = questions.settings(assumptions)
+        if settings["firewall"] != NONE:
+            assumptions["open"] = _assume_open_ports(questions, world, agents)
+        assumptions |= _assume_output(world, host, settings, {**answers, **given}.get("folder"))
+        assumptions = {key: assumed for key, assumed in assumptions.items() if key not in given}
+        if questions.confirm(heading, assumptions):
+            break
+    settings = {**questions.settings(assumptions), **given}
+    data: Data = {"cluster": {"name": settings["name"]}, "nodes": nodes}
+    if settings["transport"] != "knet":
+        data["cluster"]["transport"] = settings["transport"]
+    if host.corosync != DEFAULT:
+        data["versions"] = {"corosync": host.corosync.name}
+    if settings.get("quorum-device"):
+        data["quorum"] = {"device": settings["quorum-device"]}
     if addresses:
         data["addresses"] = addresses
-    data["fencing"] = _ask_fencing(questions, [str(node["name"]) for node in nodes])
-    question = f"Firewall, {either(FIREWALLS)}"
-    firewall = ask_until_valid(
-        "firewall", question, host_defaults.firewall, _check_choice(FIREWALLS)
-    )
-    data["host"] = {"firewall": firewall}
-    if firewall != NONE:
-        question = "Ports open to everyone, e.g. tcp/22 tcp/443"
-        data["host"]["open"] = _split_words(
-            ask_until_valid("open", question, "tcp/22", _check_list(OPEN_PORT))
+    data |= {"fencing": fencing, "host": {"firewall": settings["firewall"]}}
+    if "open" in settings:
+        data["host"]["open"] = _split_words(settings["open"])
+    return Request(data, settings["folder"], settings.get("key") == "yes")
+
+
+def _assume_cluster(
+    host: HostDefaults, node_count: int, agents: list[str]
+) -> dict[str, Assumption]:
+    name = next(filter(CLUSTER_NAME.fits, map(_service_name, agents)), "cluster")
+    usable = tuple(transports(host.corosync))
+    assumptions = {
+        "name": Assumption(name, "the name of the cluster", _check_form(CLUSTER_NAME)),
+        "transport": Assumption(usable[0], "with encryption", _check_choice(usable)),
+    }
+    # Only an even number of nodes can split into equal halves, between which a quorum device decides.
+    if node_count % 2 == 0:
+        assumptions["quorum-device"] = Assumption(
+            "", "or a host outside the cluster", lambda text: text and _check_form(HOST)(text)
         )
-    return data
+    reason = f"or {either(FIREWALLS[1:])}" if host.firewall == NONE else "as on this host"
+    return {**assumptions, "firewall": Assumption(host.firewall, reason, _check_choice(FIREWALLS))}
+
+
+def _assume_open_ports(questions: Questions, world: World, agents: list[str]) -> Assumption:
+    """Returns the ports of sshd and of the services. It asks for those that this host cannot tell."""
+    ports, check = _ssh_ports(world), _check_list(OPEN_PORT)
+    for agent in () if questions.has_answer("open") else agents:
+        question = f"Ports that clients of {agent} connect to, e.g. tcp/443"
+        ports += _service_ports(world, agent) or _split_words(
+            questions.ask_once(f"ports {agent}", question, check)
+        )
+    reason = f"to everyone, for {', '.join(['ssh', *map(_service_name, agents)])}"
+    return Assumption(",".join(dict.fromkeys(ports)), reason, check)
+
+
+def _assume_output(
+    world: World, host: HostDefaults, settings: Mapping[str, str], folder: str | None
+) -> Iterator[tuple[str, Assumption]]:
+    folder = folder or settings["name"]
+    transport = transports(host.corosync).get(settings["transport"])
+    if transport and transport.encrypts:
+        # The cluster of an earlier folder may be running, and a node with a new key could not join it.
+        is_new = isinstance(
+            world.read(os.path.abspath(f"{folder}/corosync.conf"), _MAX_BYTES), Unknown
+        )
+        value, reason = (
+            ("yes", "create an authkey") if is_new else ("no", "the folder has a cluster")
+        )
+        yield "key", Assumption(value, reason, _check_choice(("yes", "no")))
+    path = Form(lambda text: bool(text) and text.isprintable(), "the name of a folder")
+    yield "folder", Assumption(folder, "write the files there", _check_form(path))
+
+
+def upgraded_answers(saved: Mapping[str, str]) -> dict[str, str]:
+    """Returns saved answers with the lists that releases up to 0.2 kept as one answer for each node,
+    address and service."""
+
+    def joined(first_key: str, name_key: str, value_key: str) -> str:
+        """Joins the numbered answers. An empty answer to the first question ended the list."""
+        numbers = takewhile(lambda number: saved.get(f"{first_key}{number}"), count(1))
+        pairs = (
+            (saved.get(f"{name_key}{n}", ""), saved.get(f"{value_key}{n}", "")) for n in numbers
+        )
+        return " ".join(f"{name}={','.join(_split_words(text))}".strip("=") for name, text in pairs)
+
+    lists = {
+        "nodes": joined("node ", "node ", "addresses "),
+        "floating": joined("floating ", "floating name ", "floating "),
+        "quorum-device": saved.get("quorum device", ""),
+    }
+    for number in range(1, len(lists["floating"].split()) + 1):
+        agent_key = f"service {number}."
+        lists[f"services {number}"] = joined(agent_key, f"service name {number}.", agent_key)
+    return {**{key: text for key, text in lists.items() if text}, **saved}
 
 
 def _check_form(form: Form) -> Check:
@@ -144,100 +270,95 @@ def _check_choice(words: tuple[str, ...]) -> Check:
     return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
-def _ask_nodes(questions: Questions, host_defaults: HostDefaults, max_links: int) -> list[Data]:
-    nodes: list[Data] = []
-    local_addresses = [str(address.literal) for address in host_defaults.addresses[:max_links]]
-    while True:
-        number = len(nodes) + 1
-        # Node 1 is this host. A cluster needs two nodes, so from the third on an empty answer ends the
-        # list.
-        default = host_defaults.name if number == 1 else "" if number > 2 else f"node{number}"
-        name = questions.ask_until_valid(
-            f"node {number}",
-            f"Name of node {number}",
-            default,
-            _check_unused(NODE_NAME, [str(node["name"]) for node in nodes]),
-            none="no more" if number > 2 else "",
-        )
-        if not name:
-            return nodes
-        text = questions.ask_until_valid(
-            f"addresses {number}",
-            f"IP addresses of {name}, one per link, comma-separated",
-            ", ".join(local_addresses) if number == 1 else "",
-            _check_node_addresses(
-                max_links, [address for node in nodes for address in node["addresses"]]
-            ),
-        )
-        nodes.append({"name": name, "addresses": _split_words(text)})
+def _check_named(check_value: Check) -> Check:
+    """Returns a check for a list whose words are VALUE or NAME=VALUE."""
 
-
-def _check_unused(form: Form, used: list[str]) -> Check:
-    """Returns a check that an answer has the given form and is not in `used`."""
-    check = _check_form(form)
-    return lambda text: f"'{text}' is used already" if text in used else check(text)
-
-
-def _check_node_addresses(max_links: int, used: list[str]) -> Check:
     def check(text: str) -> str:
-        addresses = _split_words(text)
-        if not addresses:
-            return "A node needs an address"
-        if len(addresses) > max_links:
-            return f"This transport has at most {max_links} link{'s' * (max_links > 1)}"
-        invalid = (address for address in addresses if not is_address(address))
-        duplicates = (address for address in addresses if address in used)
-        return next((f"'{address}' is not an IP address" for address in invalid), "") or next(
-            (f"{address} is used already" for address in duplicates), ""
-        )
+        pairs = _named_values(text)
+        errors = ((name and _check_form(ID)(name)) or check_value(value) for name, value in pairs)
+        return next(filter(None, errors), "")
 
     return check
+
+
+def _named_values(text: str) -> list[tuple[str, str]]:
+    return [word.rpartition("=")[::2] for word in _split_words(text)]
 
 
 def _split_words(text: str) -> list[str]:
     return [word for word in re.split(r"[,\s]+", text) if word]
 
 
-def _ask_floating_ips(questions: Questions, host_defaults: HostDefaults) -> list[Data]:
+def _ask_nodes(questions: Questions, host: HostDefaults, known: Mapping[str, str]) -> list[Data]:
+    """Asks for all nodes at once. `known` has addresses by host name."""
+
+    def check(text: str) -> str:
+        nodes = _parse_nodes(text, host, known)
+        missing = [node["name"] for node in nodes if not node["addresses"]]
+        if missing and len(nodes) > 1:
+            # This host comes last, as its addresses follow from those of the others.
+            name = min(missing, key=lambda name: name == host.name)
+            return f"Write '{name}' as NAME=ADDRESS"
+        values = Values(TomlPositions(""))
+        read_nodes(values, nodes, next(iter(transports(host.corosync).values())))
+        return values.problems[0].message if values.problems else ""
+
+    first = host.name if NODE_NAME.fits(host.name) and host.addresses else "node1=10.0.0.1"
+    question = f"All nodes, with an address for each link, e.g. {first} other=10.0.0.2"
+    return _parse_nodes(questions.ask_until_valid("nodes", question, check), host, known)
+
+
+def _parse_nodes(text: str, host: HostDefaults, known: Mapping[str, str]) -> list[Data]:
+    """Reads a list such as `n1 n2=10.0.0.2,10.1.0.2`. If this host has no addresses there, it gets its own
+    in the networks of another node. Other nodes get theirs from `known`."""
+    nodes: list[Data] = []
+    for word in _split_words(text):
+        name, _, address = word.partition("=")
+        if nodes and nodes[-1]["addresses"] and is_address(word):
+            nodes[-1]["addresses"].append(word)
+        else:
+            nodes.append({"name": name, "addresses": [address] if address else []})
+    incomplete = [node for node in nodes if not node["addresses"]]
+    for node in incomplete:
+        node["addresses"] = known.get(node["name"].lower(), "").split()
+    for node in incomplete:
+        if node["name"] in (host.name, host.name.partition(".")[0]):
+            peer: list[str] = next((other["addresses"] for other in nodes if other is not node), [])
+            own = [str(local.literal) for ip in peer if (local := _local_address(ip, host))]
+            node["addresses"] = own or node["addresses"]
+    return nodes
+
+
+def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[Data]:
+    question = "Floating addresses, e.g. 10.0.0.100 or vip=10.0.0.100/24"
+    text = questions.ask_once("floating", question, _check_named(_floating_ip_error))
     addresses: list[Data] = []
-    while True:
-        number = len(addresses) + 1
-        question = "Floating address, e.g. 10.0.0.100 or 10.0.0.100/24"
-        ip = questions.ask_until_valid(
-            f"floating {number}", question, "", _floating_ip_error, none="no more"
-        )
-        if not ip:
-            return addresses
+    for number, (name, ip) in enumerate(_named_values(text), 1):
         address, slash, prefix = ip.partition("/")
         # The default names are vip, vip2, vip3 …
-        default = f"vip{number if addresses else ''}"
-        name = questions.ask_until_valid(
-            f"floating name {number}", f"Name of {address}", default, _check_form(ID)
-        )
-        entry: Data = {"name": name, "ip": address}
+        entry: Data = {"name": name or f"vip{number if addresses else ''}", "ip": address}
         if slash:
             entry["prefix"] = int(prefix)
-        elif (length := _prefix_length(address, host_defaults)) is not None:
-            entry["prefix"] = length
-        addresses.append({**entry, "services": _ask_services(questions, number, name)})
+        elif local := _local_address(address, host):
+            entry["prefix"] = local.length
+        addresses.append({**entry, "services": _ask_services(questions, number, address)})
+    return addresses
 
 
-def _ask_services(questions: Questions, number: int, address_name: str) -> list[Data]:
+def _ask_services(questions: Questions, number: int, address: str) -> list[Data]:
     """Asks for the services that move with a floating IP. `number` is the position of that IP, from 1."""
-    services: list[Data] = []
-    while True:
-        key = f"{number}.{len(services) + 1}"
-        question = f"Service that moves with {address_name}, e.g. systemd:haproxy"
-        agent = questions.ask_until_valid(
-            f"service {key}", question, "", _check_form(SERVICE_AGENT), none="no more"
-        )
-        if not agent:
-            return services
-        default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
-        name = questions.ask_until_valid(
-            f"service name {key}", f"Name of {agent}", default, _check_form(ID)
-        )
-        services.append({"name": name, "agent": agent})
+    question = f"Services that move with {address}, e.g. systemd:nginx or web=systemd:nginx"
+    text = questions.ask_once(
+        f"services {number}", question, _check_named(_check_form(SERVICE_AGENT))
+    )
+    return [
+        {"name": name or _service_name(agent), "agent": agent}
+        for name, agent in _named_values(text)
+    ]
+
+
+def _service_name(agent: str) -> str:
+    return re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
 
 
 def _floating_ip_error(text: str) -> str:
@@ -246,13 +367,10 @@ def _floating_ip_error(text: str) -> str:
     return "" if fits else f"'{text}' is not an IP address"
 
 
-def _prefix_length(address: str, host_defaults: HostDefaults) -> int | None:
-    """Returns the prefix length of the host's network that contains the address."""
+def _local_address(address: str, host: HostDefaults) -> HostAddress | None:
+    """Returns the host's own address in the network that contains `address`."""
     literal = parse(address)
-    for local in host_defaults.addresses:
-        if local.network.holds(literal):
-            return local.length
-    return None
+    return next((local for local in host.addresses if local.network.holds(literal)), None)
 
 
 def _ask_fencing(questions: Questions, names: list[str]) -> Data:
@@ -263,13 +381,13 @@ def _ask_fencing(questions: Questions, names: list[str]) -> Data:
     check_agent = _check_form(FENCE_AGENT)
     while True:
         agent = questions.ask_until_valid(
-            "fencing", question, "", lambda answer: "" if answer == NONE else check_agent(answer)
+            "fencing", question, lambda answer: "" if answer == NONE else check_agent(answer)
         )
         if agent != NONE:
             break
         if (
             questions.ask_until_valid(
-                "no fencing", confirmation, "no", _check_choice(("yes", "no"))
+                "no fencing", confirmation, _check_choice(("yes", "no")), default="no"
             )
             == "yes"
         ):
@@ -278,8 +396,7 @@ def _ask_fencing(questions: Questions, names: list[str]) -> Data:
     for name in names:
         text = questions.ask_until_valid(
             f"{SECRET_KEY_PREFIX}{name}",
-            f"Parameters of the fence device of {name}, e.g. ip=10.0.9.1 username=x password='a b'",
-            "",
+            f"Parameters of the fence device of {name}, e.g. password='a b' username=x ip=10.0.9.1",
             _check_fence_device(agent, name),
         )
         nodes[name] = _parse_parameters(text)
@@ -330,6 +447,41 @@ def read_host_defaults(world: World) -> HostDefaults:
         _active_firewall(world),
         _installed_corosync(world),
     )
+
+
+def _read_text(world: World, path: str) -> str:
+    data = world.read(path, _MAX_BYTES)
+    return "" if isinstance(data, Unknown) else data.decode("latin-1")
+
+
+def _hosts_file_addresses(world: World) -> dict[str, str]:
+    """Returns the first address of each name in /etc/hosts, without loopback addresses."""
+    return {
+        name.lower(): address
+        for address, name in reversed(hosts_entries(_read_text(world, "/etc/hosts")))
+        if isinstance(literal := parse(address), Literal) and not literal.loopback
+    }
+
+
+def _ssh_ports(world: World) -> list[str]:
+    """Returns the ports in sshd's configuration. On each node, the install script also asks sshd itself."""
+    main = "/etc/ssh/sshd_config"
+    names = world.names(f"{main}.d")
+    names = () if isinstance(names, Unknown) else names
+    paths = [main, *(f"{main}.d/{name}" for name in sorted(names) if name.endswith(".conf"))]
+    text = "\n".join(_read_text(world, path) for path in paths)
+    return [f"tcp/{port}" for port in re.findall(r"(?mi)^[ \t]*port[ \t=]+(\d+)", text) or ["22"]]
+
+
+def _service_ports(world: World, agent: str) -> list[str]:
+    """Returns the ports of a service from the catalogue, or else from its configuration on this host."""
+    entry = catalogue_entry(agent)
+    if entry is None:
+        return []
+    # The questions give an agent no parameters, so its defaults apply.
+    entry = fill_in(entry, _service_name(agent), lambda _: "")
+    ports = (f"tcp/{port}" for port in entry.ports or configured_ports(world, entry))
+    return list(filter(OPEN_PORT.fits, ports))
 
 
 def _installed_corosync(world: World) -> Target:

@@ -72,6 +72,11 @@ class Terminal:
                 self.shown += data
         self._seen = at + len(words)
 
+    def accept(self, *changes: str) -> None:
+        """Changes some of the assumed settings, and accepts the others."""
+        for text in (*changes, ""):
+            self.answer("Enter to accept", text)
+
     def answer(self, question: str, text: str = "") -> None:
         self.until(question)
         self.until(": ")

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from hadoctor.collect.inputs.files import subjects
-from hadoctor.generate.ask import ask_all, read_host_defaults
+from hadoctor.generate.ask import ask_all
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import start_from
@@ -118,8 +118,7 @@ def test_multicast_in_a_cloud():
 
 
 def test_the_questions_on_a_host_with_corosync_2():
-    answers = {"IP addresses of n1": "10.0.0.1,10.1.0.1", "IP addresses of n2": "10.0.0.2,10.1.0.2"}
-    answers |= {"Name of node 1": "n1", "Name of node 2": "n2", "Fence": "none", "Run": "yes"}
+    answers = {"All": "n1=10.0.0.1,10.1.0.1 n2=10.0.0.2,10.1.0.2", "Fence": "none", "Run": "yes"}
     asked = set()
 
     def ask(question, default):
@@ -128,7 +127,7 @@ def test_the_questions_on_a_host_with_corosync_2():
         return next((one for start, one in answers.items() if question.startswith(start)), default)
 
     host = world({}, {"corosync -v": Constructed("sles").run("corosync", "-v").out})
-    cluster = read(toml(ask_all(ask, read_host_defaults(host))))
+    cluster = read(toml(ask_all(ask, host, {}, {}).description))
     assert (cluster.corosync_2, cluster.transport, cluster.links) == (True, "udpu", 2)
 
 

@@ -10,10 +10,33 @@ from pathlib import Path
 
 import pytest
 
+from tests.cli.here import hadoctor
+
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 
 
-@pytest.mark.parametrize("name", ["generate/web", "generate/lab", "5dcbf26/generate/web"])
+def cluster_files(folder: Path) -> dict[str, str]:
+    """Returns what defines the cluster: its files, and the variables at the top of each install script."""
+    return {
+        path.name: path.read_text().partition("\nusage() {")[0]
+        for path in folder.iterdir()
+        if path.name not in ("README.md", "SHA256SUMS", "authkey")
+    }
+
+
+def test_a_description_gives_the_same_cluster_and_no_key(tmp_path: Path) -> None:
+    """It has services with known ports, which its firewall does not open."""
+    released = RELEASED / "ad235615/generate/shop"
+    assert (
+        hadoctor("generate", f"{released}/cluster.toml", "-o", "shop", cwd=tmp_path).returncode == 0
+    )
+    assert cluster_files(tmp_path / "shop") == cluster_files(released)
+    assert not (tmp_path / "shop/authkey").exists()
+
+
+@pytest.mark.parametrize(
+    "name", ["generate/web", "generate/lab", "5dcbf26/generate/web", "ad235615/generate/shop"]
+)
 def test_a_folder_is_generated_again(name: str, tmp_path: Path) -> None:
     folder = tmp_path / "folder"
     shutil.copytree(RELEASED / name, folder)

@@ -1,8 +1,9 @@
-"""`hadoctor generate` at a terminal: it asks questions, including for the folder, and no accident
+"""`hadoctor generate` at a terminal: it asks questions, and no accident
 loses the answers."""
 
 from __future__ import annotations
 
+import shutil
 import stat
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from tests import required
 from tests.model.firewall import available
 
 from .terminal import Terminal
+from .test_released import RELEASED, cluster_files
 
 pytestmark = pytest.mark.slow
 
@@ -19,24 +21,12 @@ CTRL_C, CTRL_D = b"\x03", b"\x04"
 SECRET = "hush hush"
 DEVICE = f"ip=10.9.0.1 username=müller password='{SECRET}'"
 CLUSTER = (
-    ("Cluster name", "web"),
-    ("Transport", ""),
-    ("Name of node 1", "n1"),
-    ("IP addresses of n1", "10.0.0.1"),
-    ("Name of node 2", "n2"),
-    ("IP addresses of n2", "10.0.0.2"),
-    ("Name of node 3", ""),
-    ("quorum device", ""),
-    ("Floating address", "10.0.0.100/24"),
-    ("Name of 10.0.0.100", ""),
-    ("Service that moves with vip", "systemd:haproxy"),
-    ("Name of systemd:haproxy", ""),
-    ("Service that moves with vip", ""),
-    ("Floating address", ""),
+    ("All nodes", "n1=10.0.0.1 n2=10.0.0.2"),
+    ("Floating addresses", "10.0.0.100/24"),
+    ("Services that move", "systemd:redis"),
     ("Fence agent", "fence_ipmilan"),
     ("fence device of n1", DEVICE),
     ("fence device of n2", DEVICE.replace("9.0.1", "9.0.2")),
-    ("Firewall", "none"),
 )
 
 
@@ -62,31 +52,45 @@ def taken(terminal: Terminal, count: int | None = None) -> None:
         terminal.answer(question)
 
 
-def test_it_asks_for_the_folder(tmp_path: Path, home: Path) -> None:
+def test_it_writes_the_folder_with_a_key(tmp_path: Path, home: Path) -> None:
     with Terminal(cwd=tmp_path, home=home) as terminal:
         answered(terminal)
         assert stat.S_IMODE(answers(home).stat().st_mode) == 0o600
-        terminal.answer("Folder to write the files to [web]")
+        terminal.accept("name=web")
         assert terminal.code() == 0
     assert SECRET in (tmp_path / "web" / "cluster.pcs.sh").read_text()
     assert "m&#252;ller" in (tmp_path / "web" / "cluster.crm").read_text()
+    key = (tmp_path / "web" / "authkey").stat()
+    assert (key.st_size, stat.S_IMODE(key.st_mode)) == (256, 0o400)
     assert not answers(home).exists()
+
+
+def test_the_answers_of_a_release_give_the_same_cluster(tmp_path: Path, home: Path) -> None:
+    released = RELEASED / "ad235615" / "generate"
+    answers(home).parent.mkdir(parents=True)
+    shutil.copy(released / answers(home).name, answers(home))
+    with Terminal(cwd=tmp_path, home=home) as terminal:
+        # There are two addresses, each with its question about services.
+        for question, _ in (*CLUSTER[:3], *CLUSTER[2:]):
+            terminal.answer(question)
+        terminal.accept()
+        assert terminal.code() == 0
+    assert cluster_files(tmp_path / "shop") == cluster_files(released / "shop")
 
 
 @pytest.mark.parametrize("key", [CTRL_C, CTRL_D])
 def test_the_answers_survive_a_break(key: bytes, tmp_path: Path, home: Path) -> None:
     with Terminal(cwd=tmp_path, home=home) as terminal:
-        answered(terminal, 16)
+        answered(terminal, 5)
         terminal.until("fence device of n2")
         terminal.press(key)
         assert terminal.code() == (130 if key == CTRL_C else 2)
         assert "\nYour answers are kept" in terminal.shown
     with Terminal(cwd=tmp_path, home=home) as terminal:
         terminal.until("Enter takes")
-        taken(terminal, 16)
-        terminal.answer(*CLUSTER[16])
-        terminal.answer("Firewall")
-        terminal.answer("Folder", "made")
+        taken(terminal, 5)
+        terminal.answer(*CLUSTER[5])
+        terminal.accept("folder=made")
         assert terminal.code() == 0
     assert "ring0_addr: 10.0.0.2" in (tmp_path / "made" / "corosync.conf").read_text()
     assert SECRET in (tmp_path / "made" / "cluster.toml").read_text()
@@ -97,6 +101,7 @@ def test_the_answers_survive_a_refused_folder(tmp_path: Path, home: Path) -> Non
     (tmp_path / "mine" / "notes").write_text("mine")
     with Terminal("-o", "mine", cwd=tmp_path, home=home) as terminal:
         answered(terminal)
+        terminal.accept()
         terminal.until("already has other files")
         terminal.answer("Folder", "/proc/nothing")
         terminal.until("no such file")
@@ -113,7 +118,7 @@ def test_the_answers_survive_a_full_disk(tmp_path: Path, home: Path) -> None:
     before = ("unshare", "--mount", "sh", "-c", mount, "sh")
     with Terminal(cwd=tmp_path, home=home, before=before) as terminal:
         answered(terminal)
-        terminal.answer("Folder", "small/web")
+        terminal.accept("folder=small/web")
         terminal.until("no space left")
         terminal.answer("Folder", "web")
         assert terminal.code() == 0
@@ -124,38 +129,33 @@ def test_a_mistake_that_shows_at_the_end(tmp_path: Path, home: Path) -> None:
     """Names of resources are compared once all are known."""
     with Terminal(cwd=tmp_path, home=home) as terminal:
         for question, text in CLUSTER:
-            terminal.answer(question, "n1" if question == "Name of 10.0.0.100" else text or "")
-            if question == "Name of 10.0.0.100":
-                break
-        terminal.answer("Service that moves with n1")
-        for question, text in CLUSTER[13:]:
-            terminal.answer(question, text)
+            terminal.answer(question, f"n1={text}" if "Floating" in question else text)
+        terminal.accept()
         terminal.until("'n1' is used twice")
-        taken(terminal, 9)
-        terminal.answer("Name of 10.0.0.100 [n1]", "vip")
-        terminal.answer("Service that moves with vip")
-        for question, _ in CLUSTER[13:]:
-            terminal.answer(question)
-        terminal.answer("Folder")
+        for question, text in CLUSTER:
+            terminal.answer(question, text if "Floating" in question else "")
+        terminal.accept()
         assert terminal.code() == 0
 
 
 def test_the_home_cannot_be_written(tmp_path: Path) -> None:
     with Terminal(cwd=tmp_path, home=Path("/proc/none")) as terminal:
-        answered(terminal, 17)
-        terminal.until("Firewall")
+        answered(terminal)
+        terminal.until("Enter to accept")
         terminal.press(CTRL_C)
         assert terminal.code() == 130
         told = terminal.shown.rpartition("\nYour answers, without")[2]
-    assert '"addresses 2" = "10.0.0.2"' in told
+    assert 'nodes = "n1=10.0.0.1 n2=10.0.0.2"' in told
     assert SECRET not in told
 
 
 def test_a_description_has_no_secrets_but_they_are_kept(tmp_path: Path, home: Path) -> None:
     with Terminal("--describe", cwd=tmp_path, home=home) as terminal:
         answered(terminal)
+        terminal.accept()
         assert terminal.code() == 0
         said = terminal.shown.rpartition("[cluster]")[2]
+    assert list(tmp_path.iterdir()) == [home]
     assert "fence_ipmilan" in said
     assert SECRET not in said
     assert "Your answers are kept" in said
