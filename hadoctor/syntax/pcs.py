@@ -92,6 +92,8 @@ class Invocation(NamedTuple):
     """The comments on the lines above the command."""
     last_comment: Span | None = None
     """The comment at the end of the command."""
+    name: tuple[Word, ...] = ()
+    """The words that name the command, such as `resource op add`, once they are split off from `words`."""
 
 
 def parse_commands(source: Source) -> Iterator[Invocation]:

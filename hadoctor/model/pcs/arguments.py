@@ -10,11 +10,10 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.source import Span
 from hadoctor.syntax import tree
 from hadoctor.syntax.derived import DerivedSource, Piece
-from hadoctor.syntax.pcs import Invocation, PcsPair, Word, unquote_word
+from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 
 # The arguments of a command.
 
-_WORD = re.compile(r"[^\s\\]+")
 IMPLIED = -2
 """Marks a word that pcs adds by itself, so that it is not in the text. The mark is stored in
 `Word.name_start`, which otherwise holds the offset of `name` for the value in `name=value`."""
@@ -100,18 +99,6 @@ def option_value(command: Invocation, name: str) -> Word | None:
 def span_of_words(first: Word, following: Sequence[Word | PcsPair]) -> Span:
     """Returns the span from `first` to the last of the `following` words."""
     return Span(first.at.source, first.at.start, (following[-1] if following else first).at.end)
-
-
-def command_name(command: Invocation) -> list[Word]:
-    """Returns the words before the first argument, such as `resource op add`."""
-    source, option_spans = command.at.source, [flag.at for flag in command.options.values()]
-    end = command.words[0].at.start if command.words else command.at.end
-    matches = _WORD.finditer(source.text, command.program.at.end, end)
-    return [
-        Word(unquote_word(match[0]), Span(source, *match.span()))
-        for match in matches
-        if not any(at.start <= match.start() < at.end for at in option_spans)
-    ]
 
 
 # The corosync.conf that pcs writes, while commands change it.

@@ -133,7 +133,7 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
         return (
             None
             if arguments and arguments[0].text == "help"
-            else (function, command._replace(words=arguments))
+            else (function, command._replace(name=command.words[: len(name)], words=arguments))
         )
     if arguments and arguments[0].text != "help" and (known := _command_tree()[name]):
         error = unexpected_word(arguments[0], sorted(known), "unknown command")

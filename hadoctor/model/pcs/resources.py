@@ -12,7 +12,6 @@ from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs.arguments import (
     IMPLIED,
     InvalidCommandError,
-    command_name,
     implied_setting,
     parse_pairs,
     sorted_by_name,
@@ -171,7 +170,7 @@ def is_fence_device(resource: Element) -> bool:
 def check_command_fits(cib: Cib, invocation: Invocation, resource: Element, at: Span) -> None:
     """Records outdated syntax (an `OldForm`) if a `resource` command is used for a fence device, or a
     `stonith` command for another resource. pcs 0.12 rejects both."""
-    topic, *verb = (word.text for word in command_name(invocation))
+    topic, *verb = (word.text for word in invocation.name)
     if is_fence_device(resource) == (topic == "stonith"):
         return
     kind, other_topic = (
@@ -180,7 +179,7 @@ def check_command_fits(cib: Cib, invocation: Invocation, resource: Element, at: 
     what = f"'pcs {topic} {' '.join(verb)}' for a {kind}"
     if " ".join(verb) in _SHARED_SUBCOMMANDS:
         old = OldForm(
-            command_name(invocation)[0].at,
+            invocation.name[0].at,
             what,
             "0.12",
             f"pcs {other_topic} {' '.join(verb)}",

@@ -14,7 +14,7 @@ from hadoctor.model.pcs.cib import Cib
 from hadoctor.syntax.pcs import Invocation
 
 Handler = Callable[[Cib, Invocation], None]
-"""A function that applies a command to the CIB. It receives the command without the words of its name."""
+"""A function that applies a command to the CIB. The `words` that it receives are only the arguments."""
 HANDLERS: dict[tuple[str, ...], Handler] = {}
 
 

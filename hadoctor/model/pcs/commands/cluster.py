@@ -20,6 +20,7 @@ from hadoctor.model.pcs.arguments import (
     sorted_by_name,
     span_of_words,
     split_at_keywords,
+    words_by_keyword,
 )
 from hadoctor.model.pcs.cib import (
     Attributes,
@@ -31,7 +32,7 @@ from hadoctor.model.pcs.cib import (
     remove_named,
     require_element,
 )
-from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.commands import Handler, command
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
@@ -53,14 +54,10 @@ def unset_properties(cib: Cib, invocation: Invocation) -> None:
     )
 
 
-@command("acl enable")
-def enable_acls(cib: Cib, invocation: Invocation) -> None:
-    _change_properties(cib, invocation, [implied_setting("enable-acl", "true", invocation.at)])
-
-
-@command("acl disable")
-def disable_acls(cib: Cib, invocation: Invocation) -> None:
-    _change_properties(cib, invocation, [implied_setting("enable-acl", "false", invocation.at)])
+@command("acl enable", "acl disable")
+def switch_acls(cib: Cib, invocation: Invocation) -> None:
+    value = "true" if invocation.name[1].text == "enable" else "false"
+    _change_properties(cib, invocation, [implied_setting("enable-acl", value, invocation.at)])
 
 
 def _change_properties(cib: Cib, invocation: Invocation, settings: Sequence[PcsPair]) -> None:
@@ -126,35 +123,28 @@ def ensure_node(cib: Cib, name: Word) -> Element:
 _DEFAULTS_SET_TAG = "meta_attributes"
 _MAX_NAME_LENGTH_IN_ID = 20
 """pcs uses only this many characters of a name in the id of a default's nvpair."""
-DefaultsHandler = Callable[[Cib, Invocation, str], None]
 
 
-def _defaults_command(*names: str) -> Callable[[DefaultsHandler], DefaultsHandler]:
-    """Registers a handler for both resource defaults and operation defaults. The handler also receives the
-    tag of the section."""
+def _defaults_command(*names: str) -> Callable[[Handler], Handler]:
+    """Registers a handler for both resource defaults and operation defaults."""
+    topics = ("resource", "resource op", "stonith", "stonith op")
+    return command(*(f"{topic} defaults {name}" for topic in topics for name in names))
 
-    def register_for(change: DefaultsHandler, kind: str, tag: str) -> None:
-        full_names = (
-            f"{topic} {kind} {name}" for topic in ("resource", "stonith") for name in names
-        )
-        command(*full_names)(lambda cib, invocation: change(cib, invocation, tag))
 
-    def register(change: DefaultsHandler) -> DefaultsHandler:
-        register_for(change, "defaults", "rsc_defaults")
-        register_for(change, "op defaults", "op_defaults")
-        return change
-
-    return register
+def _defaults_tag(invocation: Invocation) -> str:
+    """Returns the tag of the section that a command changes."""
+    return "op_defaults" if invocation.name[1].text == "op" else "rsc_defaults"
 
 
 @_defaults_command("")
-def update_defaults_old_form(cib: Cib, invocation: Invocation, tag: str) -> None:
+def update_defaults_old_form(cib: Cib, invocation: Invocation) -> None:
     """Handles the old form `defaults NAME=VALUE`, which lacks the word `update`."""
     if not invocation.words:
         return
     first = invocation.words[0]
-    update_defaults(cib, invocation, tag)
-    instead = f"resource {'op ' if tag == 'op_defaults' else ''}defaults update NAME=VALUE"
+    update_defaults(cib, invocation)
+    topic = "resource op" if _defaults_tag(invocation) == "op_defaults" else "resource"
+    instead = f"{topic} defaults update NAME=VALUE"
     # `at` ends before the `=`. A fix then only puts `update` before the name, and need not quote the value
     # again.
     at = first.at._replace(end=first.at.source.data.index(b"=", first.at.start))
@@ -163,46 +153,42 @@ def update_defaults_old_form(cib: Cib, invocation: Invocation, tag: str) -> None
 
 
 @_defaults_command("update")
-def update_defaults(cib: Cib, invocation: Invocation, tag: str) -> None:
+def update_defaults(cib: Cib, invocation: Invocation) -> None:
     settings = parse_pairs(invocation.words)
-    section = cib.configuration.first(tag)
+    section = cib.configuration.first(_defaults_tag(invocation))
     sets = [] if section is None else section.children
     if len(sets) > 1:
         cib.refuse("there are several sets of defaults: name one with 'set update'", invocation.at)
     elif sets or any(pair.value.text for pair in settings):
-        _set_defaults(
-            cib, sets[0] if sets else _add_defaults_set(cib, invocation, tag, {}), settings
-        )
+        _set_defaults(cib, sets[0] if sets else _add_defaults_set(cib, invocation, {}), settings)
 
 
 @_defaults_command("set create")
-def create_defaults_set(cib: Cib, invocation: Invocation, tag: str) -> None:
-    parts = {
-        word and word.text: words
-        for word, words in split_at_keywords(invocation.words, "meta", "rule")
-    }
-    options = {pair.name.text: pair.value for pair in parse_pairs(parts[None]) if pair.value.text}
-    settings = parse_pairs(parts.get("meta", ()))
-    rule = parse_rule(parts["rule"]) if parts.get("rule") else None
-    nvset = _add_defaults_set(cib, invocation, tag, options)
+def create_defaults_set(cib: Cib, invocation: Invocation) -> None:
+    parts = words_by_keyword(invocation.words, "meta", "rule")
+    options = {pair.name.text: pair.value for pair in parse_pairs(parts[""]) if pair.value.text}
+    settings = parse_pairs(parts["meta"])
+    rule = parse_rule(parts["rule"]) if parts["rule"] else None
+    nvset = _add_defaults_set(cib, invocation, options)
     if rule is not None:
         add_rule(cib, nvset, rule, {"score": "INFINITY" if needs_scores(cib) else None})
     _set_defaults(cib, nvset, settings)
 
 
 @_defaults_command("set update")
-def update_defaults_set(cib: Cib, invocation: Invocation, _: str) -> None:
+def update_defaults_set(cib: Cib, invocation: Invocation) -> None:
     settings = parse_pairs(invocation.words[2:])
     if nvset := require_element(cib, invocation.words[0], "set of defaults", _DEFAULTS_SET_TAG):
         _set_defaults(cib, nvset, settings)
 
 
 @_defaults_command("set delete", "set remove")
-def delete_defaults_set(cib: Cib, invocation: Invocation, _: str) -> None:
+def delete_defaults_set(cib: Cib, invocation: Invocation) -> None:
     remove_named(cib, invocation.words, _DEFAULTS_SET_TAG)
 
 
-def _add_defaults_set(cib: Cib, invocation: Invocation, tag: str, options: Attributes) -> Element:
+def _add_defaults_set(cib: Cib, invocation: Invocation, options: Attributes) -> Element:
+    tag = _defaults_tag(invocation)
     id_ = cib.new_id(
         f"{tag}-options" if cib.targets.pcs.before("0.10") else f"{tag}-{_DEFAULTS_SET_TAG}"
     )
@@ -390,14 +376,12 @@ class _AlertSettings(NamedTuple):
 
 
 def _parse_alert_settings(words: Sequence[Word]) -> _AlertSettings:
-    (_, attribute_words), *parts = split_at_keywords(words, *_ALERT_LISTS)
-    lists: dict[str, list[PcsPair]] = {tag: [] for tag in _ALERT_LISTS.values()}
-    for keyword, part in parts:
-        lists[_ALERT_LISTS[keyword.text if keyword else "options"]] += parse_pairs(part)
+    parts = words_by_keyword(words, *_ALERT_LISTS)
+    lists = {tag: parse_pairs(parts[keyword]) for keyword, tag in _ALERT_LISTS.items()}
     return _AlertSettings(
         {
             pair.name.text: pair.value if pair.value.text else None
-            for pair in parse_pairs(attribute_words)
+            for pair in parse_pairs(parts[""])
         },
         lists,
     )
@@ -420,17 +404,9 @@ def add_recipient(cib: Cib, invocation: Invocation) -> None:
         settings.store(cib, cib.add(alert, "recipient", invocation.at, {"id": id_}))
 
 
-@command("alert update")
-def update_alert(cib: Cib, invocation: Invocation) -> None:
-    _update_alert_or_recipient(cib, invocation, "alert")
-
-
-@command("alert recipient update")
-def update_recipient(cib: Cib, invocation: Invocation) -> None:
-    _update_alert_or_recipient(cib, invocation, "recipient")
-
-
-def _update_alert_or_recipient(cib: Cib, invocation: Invocation, tag: str) -> None:
+@command("alert update", "alert recipient update")
+def update_alert_or_recipient(cib: Cib, invocation: Invocation) -> None:
+    tag = invocation.name[-2].text
     settings = _parse_alert_settings(invocation.words[1:])
     if element := require_element(cib, invocation.words[0], tag, tag):
         settings.store(cib, element)
@@ -508,17 +484,9 @@ def delete_role(cib: Cib, invocation: Invocation) -> None:
         _unassign(cib, invocation, assignee, name)
 
 
-@command("acl user create")
-def create_user(cib: Cib, invocation: Invocation) -> None:
-    _create_assignee(cib, invocation, "acl_target")
-
-
-@command("acl group create")
-def create_group(cib: Cib, invocation: Invocation) -> None:
-    _create_assignee(cib, invocation, "acl_group")
-
-
-def _create_assignee(cib: Cib, invocation: Invocation, tag: str) -> None:
+@command("acl user create", "acl group create")
+def create_assignee(cib: Cib, invocation: Invocation) -> None:
+    tag = _ASSIGNEE_TAGS[invocation.name[1].text]
     attributes = {"id": invocation.words[0]}
     assignee = cib.add(cib.section("acls"), tag, invocation.at, attributes)
     for role in invocation.words[1:]:

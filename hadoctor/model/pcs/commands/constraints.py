@@ -276,22 +276,9 @@ def _is_score_or_option(word: Word) -> bool:
 _CASE_CONVERSIONS = {"kind": str.capitalize, "symmetrical": str.lower, "loss-policy": str.lower}
 
 
-@command("constraint order set")
-def add_order_set(cib: Cib, invocation: Invocation) -> None:
-    _add_set_constraint(cib, invocation, "order")
-
-
-@command("constraint colocation set")
-def add_colocation_set(cib: Cib, invocation: Invocation) -> None:
-    _add_set_constraint(cib, invocation, "colocation")
-
-
-@command("constraint ticket set")
-def add_ticket_set(cib: Cib, invocation: Invocation) -> None:
-    _add_set_constraint(cib, invocation, "ticket")
-
-
-def _add_set_constraint(cib: Cib, invocation: Invocation, kind: str) -> None:
+@command("constraint order set", "constraint colocation set", "constraint ticket set")
+def add_set_constraint(cib: Cib, invocation: Invocation) -> None:
+    kind = invocation.name[1].text
     (_, words), *option_parts = split_at_keywords(invocation.words, "setoptions")
     sets = [set_words for _, set_words in split_at_keywords(words, "set")]
     names = [[word for word in set_words if "=" not in word.text] for set_words in sets]

@@ -12,7 +12,6 @@ from hadoctor.command import sh
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import (
     InvalidCommandError,
-    command_name,
     implied_setting,
     option_value,
     parse_pairs,
@@ -101,7 +100,7 @@ def create_master(cib: Cib, invocation: Invocation) -> None:
     last = second or first
     id_ = f"{resource.text}-master" if name is None else name.text
     replacement = f"promotable {resource.text} {id_}"
-    at = last.at._replace(start=command_name(invocation)[1].at.start)
+    at = last.at._replace(start=invocation.name[1].at.start)
     cib.notices.old_forms.append(
         OldForm(
             at,
@@ -121,14 +120,12 @@ def _wrap_in_clone(
     clone_id: Word | None,
     settings: resources.ResourceSettings,
 ) -> None:
-    if settings.operations:
-        raise InvalidCommandError("a clone has no operations", settings.operations[0].at)
     resource = resources.require_resource(cib, invocation, resource_name, "primitive", "group")
     if resource is None:
         return
     meta = [*settings.parameters, *settings.meta]
     new_clone = resources.new_clone(
-        cib, resource, command_name(invocation)[1], clone_id, meta, invocation.at
+        cib, resource, invocation.name[1], clone_id, meta, invocation.at
     )
     for referrer in cib.references_to(resource.id):
         if referrer.tag in ("rsc_location", "rsc_order", "rsc_colocation"):
@@ -333,7 +330,7 @@ def _parse_guest(cib: Cib, invocation: Invocation) -> tuple[Element | None, list
 
 def _record_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:
     at, replacement = (
-        span_of_words(command_name(invocation)[1], command_name(invocation)),
+        span_of_words(invocation.name[1], invocation.name),
         f"node {verb}",
     )
     old = OldForm(

@@ -12,7 +12,6 @@ from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import (
     InvalidCommandError,
     NotUnderstoodError,
-    command_name,
     implied_setting,
     option_value,
     parse_pairs,
@@ -162,7 +161,7 @@ def _record_old_forms(
                 replacement,
             )
         )
-    if group is not None and command_name(invocation)[0].text == "stonith":
+    if group is not None and invocation.name[0].text == "stonith":
         record(OldForm(group.at, "a fence device in a group", "0.12", "the device on its own"))
 
 
