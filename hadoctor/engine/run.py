@@ -656,12 +656,7 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[WhyDownQ
     banning = (
         location for location in pacemaker.locations if location.rules or (location.score or 0) < 0
     )
-    named = (
-        resource
-        for location in banning
-        for member in location.members()
-        for resource in pacemaker.resources_named(member.name)
-    )
+    named = (resource for location in banning for resource in pacemaker.resources_in(location))
     banned = {descendant.id for resource in named for descendant in resource.walk()}
     yield from (
         WhyDownQuestion(id_) for id_, state in stopped.items() if state.stopped and id_ in banned

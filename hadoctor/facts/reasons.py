@@ -396,14 +396,7 @@ def related_resources(pacemaker: Pacemaker) -> dict[str, str]:
     """Maps each resource id to a name for its set of related resources: those that depend on each other in
     any way. The name is the id of one of them."""
     sets = {id_: [id_] for id_ in pacemaker.resources}
-    constrained = (
-        [
-            resource
-            for member in constraint.members()
-            for resource in pacemaker.resources_named(member.name)
-        ]
-        for constraint in pacemaker.constraints
-    )
+    constrained = ([*pacemaker.resources_in(constraint)] for constraint in pacemaker.constraints)
     for resources in (*([*top.walk()] for top in pacemaker.top_level_resources), *constrained):
         largest = max((sets[resource.id] for resource in resources), key=len, default=[])
         for resource in resources:
@@ -421,11 +414,7 @@ def _conditional_resources(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
             constraint.rules or constraint.pattern or constraint.has_lifetime
         )
         if conditional or isinstance(constraint, Ticket):
-            ids = [
-                resource.id
-                for member in constraint.members()
-                for resource in pacemaker.resources_named(member.name)
-            ]
+            ids = [resource.id for resource in pacemaker.resources_in(constraint)]
             yield from ((id_, _intended_reason(constraint)) for id_ in ids or pacemaker.resources)
 
 

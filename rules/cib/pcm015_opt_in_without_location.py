@@ -98,8 +98,7 @@ def _resources_without_location(pacemaker: Pacemaker) -> Iterator[Resource]:
             continue
         if location.pattern is not None:
             patterns.append(location.pattern)
-        for member in location.members():
-            allowed.update(resource.id for resource in pacemaker.resources_named(member.name))
+        allowed.update(resource.id for resource in pacemaker.resources_in(location))
     if len(patterns) > MAX_PATTERNS:
         return
     for resource in pacemaker.top_level_resources:

@@ -42,7 +42,6 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Edit, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.pacemaker.constraints import (
-    INFINITY,
     Colocation,
     Constraint,
     ConstraintMember,
@@ -110,9 +109,7 @@ def _expected_roles(constraint: Constraint) -> Iterator[tuple[ConstraintMember, 
 
 
 def _is_mandatory(constraint: Constraint) -> bool:
-    if isinstance(constraint, Colocation):
-        return constraint.score == INFINITY
-    return isinstance(constraint, Order)
+    return isinstance(constraint, Colocation | Order) and constraint.is_mandatory
 
 
 def _short_kind(constraint: Constraint) -> str:

@@ -121,6 +121,5 @@ def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:
         resource.outermost is ers.outermost
         for colocation in pacemaker.colocations
         if (colocation.score or 0) < 0
-        for member in colocation.members()
-        for resource in pacemaker.resources_named(member.name)
+        for resource in pacemaker.resources_in(colocation)
     )

@@ -162,6 +162,11 @@ class Colocation(Constraint):
         """Returns the resource that the dependent resource follows; None if the constraint uses sets."""
         return self._member("with-rsc", "with-rsc-role")
 
+    @property
+    def is_mandatory(self) -> bool:
+        """Returns whether the resources must run together."""
+        return self.score == INFINITY
+
     def pairs(self) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
         """Yields each dependency as a pair of the dependent member and its primary."""
         if self.dependent is not None and self.primary is not None:
@@ -202,6 +207,10 @@ class Order(Constraint):
         if kind is not None:
             return kind
         return "Optional" if self.score == 0 else "Mandatory"
+
+    @property
+    def is_mandatory(self) -> bool:
+        return self.mode == "Mandatory"
 
     @property
     def symmetrical(self) -> bool:

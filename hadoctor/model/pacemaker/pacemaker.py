@@ -292,6 +292,11 @@ class Pacemaker:
                 members.setdefault(tag.id, tuple(reference.id for reference in tag.all("obj_ref")))
         return members
 
+    def resources_in(self, constraint: Constraint) -> Iterator[Resource]:
+        """Yields the resources that the members of a constraint stand for."""
+        for member in constraint.members():
+            yield from self.resources_named(member.name)
+
     def resources_named(self, name: str) -> tuple[Resource, ...]:
         """Returns the resources that `name` stands for in a constraint: a resource, the members of a tag,
         or the resources that use a template."""

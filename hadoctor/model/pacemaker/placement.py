@@ -153,11 +153,7 @@ def _exclusive_to_other_nodes(pacemaker: Pacemaker, node_names: Collection[str])
     limited: set[str] = set()
     for location in pacemaker.locations:
         if location.element.get("resource-discovery") == "exclusive":
-            ids = {
-                resource.id
-                for member in location.members()
-                for resource in pacemaker.resources_named(member.name)
-            }
+            ids = {resource.id for resource in pacemaker.resources_in(location)}
             limited |= ids
             if (location.node or "").lower() in node_names:
                 allowed |= ids
@@ -211,10 +207,7 @@ def constrained_resources(pacemaker: Pacemaker, *kinds: type[Constraint]) -> set
     ids: set[str] = set()
     for constraint in pacemaker.constraints:
         if isinstance(constraint, kinds):
-            for member in constraint.members():
-                ids.update(
-                    resource.outermost.id for resource in pacemaker.resources_named(member.name)
-                )
+            ids.update(resource.outermost.id for resource in pacemaker.resources_in(constraint))
     return ids
 
 
@@ -373,11 +366,7 @@ def storage_needs(pacemaker: Pacemaker) -> list[StorageNeed]:
         constraint, ends = pair.constraint, [(pair.follower, pair.leader, pair.as_leader.role)]
         if isinstance(constraint, Colocation):
             ends.append((pair.leader, pair.follower, pair.as_follower.role))
-        if (
-            constraint.mode != "Mandatory"
-            if isinstance(constraint, Order)
-            else pair.score != values.INFINITY
-        ):
+        if not constraint.is_mandatory:
             continue
         for upper, lower, role in ends:
             found = stack.disk_dependency(
@@ -471,11 +460,7 @@ def placed_by_service_state(pacemaker: Pacemaker) -> set[str]:
         # is then skipped.
         names = {part.get("attribute") or part.get("score-attribute") or "#" for part in parts}
         if any(not name.startswith(("#", "ping", "ethmonitor")) for name in names - ignored):
-            ids.update(
-                resource.outermost.id
-                for member in location.members()
-                for resource in pacemaker.resources_named(member.name)
-            )
+            ids.update(resource.outermost.id for resource in pacemaker.resources_in(location))
     return ids
 
 
@@ -557,10 +542,8 @@ def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:
     by_attribute: dict[str, Resource] = {}
     for resource in pacemaker.primitives:
         if is_agent(resource, *PING_AGENTS):
-            setting = resource.param("name")
-            by_attribute.setdefault(
-                (setting.value if setting else None) or DEFAULT_PING_ATTRIBUTE, resource
-            )
+            name = setting_text(resource.param("name")) or DEFAULT_PING_ATTRIBUTE
+            by_attribute.setdefault(name, resource)
     return by_attribute
 
 
@@ -585,8 +568,7 @@ def members_placed_by(
     pacemaker: Pacemaker, expressions: list[Element]
 ) -> Iterator[ConstraintMember]:
     """Yields the members of the location constraints whose rules contain one of these expressions."""
-    for location in pacemaker.constraints:
-        if isinstance(location, Location):
-            parts = (part for rule in location.rules for part in rule.walk())
-            if any(part in expressions for part in parts):
-                yield from location.members()
+    for location in pacemaker.locations:
+        parts = (part for rule in location.rules for part in rule.walk())
+        if any(part in expressions for part in parts):
+            yield from location.members()

@@ -305,11 +305,6 @@ def service_files(resource: Resource) -> Iterator[str]:
     yield from entry.compared if entry else ()
 
 
-def compared_files() -> list[str]:
-    """Returns what `service_files` can yield for any resource."""
-    return sorted({path for entry in catalogue() for path in entry.compared})
-
-
 # Lookup tables from the built-in entries. The probes read the first two: the units of each agent, and the
 # files to compare for each agent or unit, both separated by spaces. The third gives the agent for a unit.
 UNITS_BY_AGENT = {

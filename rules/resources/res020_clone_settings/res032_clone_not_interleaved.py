@@ -35,42 +35,25 @@ order dlm-then-fs Mandatory: dlm-clone fs-clone
 * crm_simulate of Pacemaker 2.1.5
 """
 
-from itertools import islice
-
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import setting_text
-from hadoctor.model.pacemaker.constraints import Order
-from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
+from hadoctor.model.pacemaker.constraints import Constraint
+from hadoctor.model.pacemaker.meta_attributes import set_meta
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import order_pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
-
-MAX_PAIRS = 10_000
-"""The maximum number of pairs to check in one order constraint. Two sets give the product of their
-sizes."""
 
 
 @rule("RES032", severity=Severity.WARNING)
 def clone_not_interleaved(pacemaker: Pacemaker) -> Findings:
     seen: set[str] = set()
-    for order in pacemaker.orders:
-        if order.mode != "Mandatory":
-            continue
-        for first_member, then_member in islice(order.pairs(), MAX_PAIRS):
-            for earlier in (
-                resource.outermost for resource in pacemaker.resources_named(first_member.name)
-            ):
-                for later in (
-                    resource.outermost for resource in pacemaker.resources_named(then_member.name)
-                ):
-                    if (
-                        later.id not in seen
-                        and earlier.id != later.id
-                        and _waits_for_all_instances(earlier, later)
-                    ):
-                        seen.add(later.id)
-                        yield _interleave_finding(earlier, later, order)
+    for order, follower, leader, *_ in pacemaker.cached(order_pairs):
+        earlier, later = leader.outermost, follower.outermost
+        if order.is_mandatory and later.id not in seen and _waits_for_all_instances(earlier, later):
+            seen.add(later.id)
+            yield _interleave_finding(earlier, later, order)
 
 
 def _waits_for_all_instances(earlier: Resource, later: Resource) -> bool:
@@ -82,15 +65,12 @@ def _waits_for_all_instances(earlier: Resource, later: Resource) -> bool:
     )
 
 
-def _interleave_finding(earlier: Resource, later: Resource, order: Order) -> Finding:
-    sets, setting = later.own_meta.sets, later.own_meta.get("interleave")
-    edit = add_pair(sets[0], "interleave", "true") if sets else None
-    if setting is not None:
-        edit = set_value(setting.pair, "value", "true")
+def _interleave_finding(earlier: Resource, later: Resource, order: Constraint) -> Finding:
+    setting = later.own_meta.get("interleave")
     return Finding(
         f"'{later.id}' starts after clone '{earlier.id}' but is not interleaved",
         later.id_at if setting is None else setting.at,
         (Note(order.id_at, "the order constraint"),),
         why=f"it waits for '{earlier.id}' on all nodes, and restarts everywhere when one instance of it does",
-        fix=fix("set interleave=true", edit),
+        fix=set_meta(later, "interleave", "true"),
     )
