@@ -249,7 +249,9 @@ def _replaced_words(source: Source, search_root: str) -> Iterator[Range]:
         folder = os.path.dirname(folder)
         if os.path.join(folder, "").startswith(os.path.join(os.path.abspath(search_root), "")):
             places = (os.path.join(folder, name) for name in ("", "bin", "scripts", "tasks"))
-            nearby = (text for place in places for text in _programs(f"{escape(place)}/*", file))
+            nearby = (
+                text for place in places for text in other_programs(f"{escape(place)}/*", file)
+            )
             scripts += (text for text in nearby if os.path.basename(file.name) in text)
     words = {word for script in scripts for word in re.findall(_SUBSTITUTION, script)}
     if words := {word for word in sorted(words)[:200] if word in code}:
@@ -273,16 +275,21 @@ def _temporary_fencing(
         roles = os.path.dirname(os.path.dirname(folder))
         pattern = f"{escape(roles)}/*/*/*" if roles.endswith("/roles") else f"{escape(folder)}/*"
         # A script with `cluster setup` builds another cluster, and is not a later step.
-        others += (text for text in _programs(pattern, file) if "cluster setup" not in text)
+        others += (text for text in other_programs(pattern, file) if "cluster setup" not in text)
     has_devices = certainty is Certainty.EXAMPLE and "stonith create " in file.text
     if has_devices or any(re.search(_ENABLES_FENCING, text) for text in others):
         yield off[-1].span(1)
 
 
-def _programs(pattern: str, besides: Source) -> Iterator[str]:
+def other_programs(
+    pattern: str,
+    besides: Source,
+    suffixes: tuple[str, ...] = _PROGRAM_SUFFIXES,
+    limit: int = _MAX_PROGRAMS,
+) -> Iterator[str]:
     """Yields the beginning of each other script or playbook whose path matches, without comments."""
-    paths = sorted(path for path in glob(pattern) if path.endswith(_PROGRAM_SUFFIXES))
-    for path in paths[:_MAX_PROGRAMS]:
+    paths = sorted(path for path in glob(pattern) if path.endswith(suffixes))
+    for path in paths[:limit]:
         if os.path.abspath(path) != os.path.abspath(besides.name):
             with suppress(OSError):
                 yield without_comments(head_of(path, 65536).decode("latin-1"))

@@ -5,11 +5,11 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Iterator
+from glob import escape
 from itertools import islice
 
+from hadoctor.collect.inputs.certainty import other_programs
 from hadoctor.collect.inputs.embedded import is_script
-from hadoctor.collect.inputs.folders import head_of
-from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import CibNames, PacemakerFile
@@ -323,13 +323,8 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
         return subject
-    script = os.path.basename(subject.input.path)
-    try:
-        names = sorted(n for n in os.listdir(folder or ".") if n.endswith(_SCRIPTS) and n != script)
-    except OSError:
-        return subject
-    paths = (os.path.join(folder, name) for name in names[:_MAX_SCRIPTS])
-    if not any(_adds_to_cluster(path, set_up=bool(file.confs)) for path in paths):
+    others = other_programs(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
+    if not any(_adds_to_cluster(code, set_up=bool(file.confs)) for code in others):
         return subject
     part = as_fragment(file, pacemaker.configuration)
     return as_partial(
@@ -337,16 +332,12 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     )
 
 
-def _adds_to_cluster(path: str, *, set_up: bool) -> bool:
+def _adds_to_cluster(code: str, *, set_up: bool) -> bool:
     """Returns whether a script defines something, but is not the configuration of another cluster.
 
     It is for another cluster if it sets one up. If the script being checked has no `cluster setup` (`set_up`
-    is false), the script at `path` also counts as another cluster's if it has both properties and
+    is false), the script in `code` also counts as another cluster's if it has both properties and
     resources."""
-    try:
-        code = without_comments(head_of(path, 65536).decode("latin-1"))
-    except OSError:
-        return False
     if "cluster setup" in code or (
         not set_up and "property set" in code and "resource create" in code
     ):

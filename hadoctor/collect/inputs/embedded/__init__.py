@@ -10,7 +10,6 @@ that file (`syntax/derived.py`). Nothing is ever executed.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -60,27 +59,21 @@ class EmbeddedPart(NamedTuple):
     """Whether it has only some settings of a configuration."""
 
 
-class Container(NamedTuple):
-    """A kind of file that may have configurations in it."""
-
-    detect: Callable[[Source], object]
-    """A quick test of the name and the content, which is run on every input."""
-    reader: str
-    """A module of this package with a function `parts(source)`, imported on first use."""
-
-
 def container(source: Source) -> str:
-    """Returns the key in `CONTAINERS` for the kind of this file; empty if there is none."""
-    return next((name for name, candidate in CONTAINERS.items() if candidate.detect(source)), "")
+    """Returns the kind of this file, which is also the name of the module that reads it; empty if it is
+    neither a document, a playbook nor a script."""
+    if _is_document(source):
+        return "document"
+    if _is_playbook(source):
+        return "playbook"
+    return "script" if _has_commands(source) else ""
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations embedded in a file; none if it is not a script, document or playbook."""
     if not (name := container(source)):
         return []
-    embedded: list[EmbeddedPart] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(
-        source
-    )
+    embedded: list[EmbeddedPart] = import_module(f"{__name__}.{name}").parts(source)
     return embedded
 
 
@@ -147,11 +140,3 @@ def _has_commands(source: Source) -> object:
     # count only if the text does not begin like a configuration: their `#` may be a root prompt.
     code = re.sub(rb"(?m)^[ \t]*#.*", b"", data)
     return re.search(command, code) or not re.match(rb"\s*(?:totem|node|primitive) ", code)
-
-
-CONTAINERS = {
-    "document": Container(_is_document, "document"),
-    "playbook": Container(_is_playbook, "playbook"),
-    # The first match is used, so this entry, which depends least on the file name, comes last.
-    "script": Container(_has_commands, "script"),
-}

@@ -127,12 +127,12 @@ def _blank_single_quoted(quoted: re.Match[str]) -> str:
     return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
 
 
-def cover_placeholders(text: str, places: list[tuple[int, int]]) -> str:
-    """Returns the text with these places overwritten by UNKNOWN."""
+def cover_placeholders(text: str, places: list[tuple[int, int]], mark: str = UNKNOWN) -> str:
+    """Returns the text with these places overwritten by `mark`."""
     parts: list[str] = []
     at = 0
     for start, end in places:
-        parts += text[at:start], UNKNOWN * (end - start)
+        parts += text[at:start], mark * (end - start)
         at = end
     return "".join((*parts, text[at:]))
 
@@ -376,13 +376,8 @@ def _classify_tag(code: str) -> tuple[str, str]:
 def cover_control_tags(text: str, all_tags: list[Tag]) -> str:
     """Returns the text with the tags that print nothing overwritten by SILENT. A line that has only such
     tags is overwritten completely."""
-    parts: list[str] = []
-    at = 0
-    for tag in all_tags:
-        if tag.kind != "value":
-            parts += text[at : tag.start], SILENT * (tag.end - tag.start)
-            at = tag.end
-    text = "".join((*parts, text[at:]))
+    places = [(tag.start, tag.end) for tag in all_tags if tag.kind != "value"]
+    text = cover_placeholders(text, places, SILENT)
     alone = rf"(?m)^[ \t]*{SILENT}[ \t{SILENT}]*\r?$\n?"
     return re.sub(alone, lambda line: SILENT * len(line[0]), text)
 
