@@ -178,10 +178,6 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
 Read = Callable[[str, str | None], Iterable[Subject | Input]]
 """Reads a file, given its path and `Subject.search_root`."""
 
-_MAY_ONLY_QUOTE = (folders.DOCUMENTS, folders.SCRIPTS)
-"""The kinds of files that may only quote commands, such as the report of an earlier run. If no
-configuration is found in such a file, it is not listed as skipped."""
-
 
 def search_path(
     path: str, read: Read, unread: list[Unread], search: SearchOptions
@@ -377,6 +373,6 @@ def _read_optional(
         elif counts and subject.kind != "unknown":
             yield subject
         elif subject.kind != "unknown" or (
-            chosen.is_certainly_configuration and chosen.optional_kind not in _MAY_ONLY_QUOTE
+            chosen.is_certainly_configuration and not chosen.may_only_quote
         ):
             unread.append(Unread(subject.path, subject.error))

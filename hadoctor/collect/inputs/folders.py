@@ -170,6 +170,9 @@ class ChosenFile(NamedTuple):
     """The notation in which release 0.1 read it, if it did."""
     is_certainly_configuration: bool = True
     """False if it may only mention a cluster."""
+    may_only_quote: bool = False
+    """Whether it may only quote commands, as the report of an earlier run does. If no configuration is found
+    in such a file, it is not listed as skipped."""
 
 
 def walk(path: str) -> Iterator[str | Unread | Input]:
@@ -340,7 +343,11 @@ def _classify_by_content(
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
         sure = _CONFIGURES.search(head) is not None
-        return ChosenFile(file, category or CONFIGURATIONS, is_certainly_configuration=sure)
+        # A long file may instead exceed a limit, which the user has to be told.
+        quotes = category in (DOCUMENTS, SCRIPTS) and len(head) < _HEAD_SIZE
+        return ChosenFile(
+            file, category or CONFIGURATIONS, is_certainly_configuration=sure, may_only_quote=quotes
+        )
     if kind in (CONF, language.CRM) and not language.certain_kind(name, head[:_HEAD_SIZE]):
         return Unread(file, "may be a configuration; give it by name to check it")
     return ChosenFile(file, CONFIGURATIONS)

@@ -66,3 +66,9 @@ def test_diffs_are_those_of_difflib(lines):
 def test_the_limit_has_room_for_20_000_resources(monkeypatch):
     monkeypatch.setattr(element, "MAX_PARTS", element.MAX_PARTS // 100)
     assert said(dump(200))
+
+
+def test_a_search_lists_a_script_that_is_too_large(tmp_path):
+    (tmp_path / "setup.sh").write_text("pcs resource create a Dummy" + "\n" * 1_100_000)
+    (unread,) = hadoctor.check(str(tmp_path)).unread
+    assert unread.why.startswith("too large: 1,100,000 lines")
