@@ -16,11 +16,6 @@ from functools import cached_property
 from typing import Annotated, Any, TypeVar
 
 from hadoctor import thing
-from hadoctor.model.cib.load import (
-    SCHEMA_NAMES,
-    first_release_with_feature_set,
-    first_release_with_schema,
-)
 from hadoctor.model.pacemaker.constraints import (
     CONSTRAINT_CLASSES,
     Colocation,
@@ -505,6 +500,13 @@ def targets_for_cib(
     """Returns `targets` with the release that wrote a CIB, unless the user chose a release.
 
     The release comes from dc-version, or else from the feature set or the schema."""
+    # Imported late, as a check of a corosync.conf does not need it.
+    from hadoctor.model.cib.load import (
+        SCHEMA_NAMES,
+        first_release_with_feature_set,
+        first_release_with_schema,
+    )
+
     if not targets.pacemaker.assumed:
         return targets
     written_by = _dc_version(configuration)
