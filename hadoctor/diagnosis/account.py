@@ -263,8 +263,10 @@ class _IncidentLinker:
         nodes = {
             _Sign.KILLED: self._seen_on(reported) if is_death else frozenset(),
             _Sign.DAEMON: self._seen_on(reported),
-            # A message of corosync has only the ID of the node that it lost.
-            _Sign.MEMBERSHIP: named or (down if reported.finding.shows else named),
+            # A message of corosync has only the ID of the node that it lost. A count of votes shows
+            # only that a node other than the observer is missing.
+            _Sign.MEMBERSHIP: named
+            or (down if reported.finding.shows else down - self._seen_on(reported)),
             _Sign.ALONE: self._hosts([] if _went_down(incident) else [observer]),
             _Sign.PACEMAKER: named,
             _Sign.LINKS: named if self._age(incident.end) < JUST_NOW else frozenset(),
