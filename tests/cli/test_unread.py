@@ -1,6 +1,7 @@
 """Lines that the catalogue does not explain never pass for normal."""
 
 import gzip
+import tarfile
 from pathlib import Path
 
 import pytest
@@ -98,3 +99,15 @@ def test_the_logs_of_an_incident_are_never_normal(cli, incident):
     logs = sorted((FIXTURES / "incidents" / incident).glob("*/pacemaker.log.gz"))
     text = "".join(gzip.decompress(log.read_bytes()).decode() for log in logs)
     assert run(cli, "diagnose", text).code == 1
+
+
+@pytest.mark.parametrize("bundle", ["healthy-crmsh4", "healthy-sos"])
+def test_the_logs_of_a_healthy_cluster_are_normal_from_its_boot(cli, bundle):
+    names = "journal.log", "pacemaker.log", "corosync.log"
+    with tarfile.open(FIXTURES / f"bundles/{bundle}.tar.xz") as archive:
+        logs = [
+            archive.extractfile(file).read().decode()
+            for file in archive
+            if file.size and file.name.endswith(names)
+        ]
+    assert {run(cli, "diagnose", log).code for log in logs} == {0}
