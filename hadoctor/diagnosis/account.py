@@ -293,6 +293,8 @@ class _IncidentLinker:
                 )
                 is not None
             ]
+            if cause.incident and shown and incident.is_orderly and not self.pasted:
+                self.causes[number] = self._with_earlier_stop(cause, incident, shown[0][1])
             if cause.incident or not shown:
                 continue
             self.causes[number] = cause._replace(incident=incident)
@@ -342,6 +344,15 @@ class _IncidentLinker:
             affects=self.roster.ordered(frozenset(affected) - set(root.on)),
         )
         self._put_first(Cause(root, tuple(follows), incident=incident), symptoms)
+
+    def _with_earlier_stop(self, cause: Cause, stop: Incident, shown: Reported) -> Cause:
+        """Returns a cause that has a later incident, with the stop of another node that it is about. `shown`
+        is the finding that misses that node."""
+        root = cause.finding
+        if shown is root:
+            message = f"{root.finding.message}; {self._sentence(stop)}"
+            root = root._replace(finding=root.finding._replace(message=message))
+        return cause._replace(finding=root, earlier_stops=(*cause.earlier_stops, stop))
 
     def _explained_by_incident(
         self, root: Reported, incident: Incident, sign: _Sign, went_down: frozenset[str]

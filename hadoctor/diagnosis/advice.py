@@ -288,7 +288,7 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
 
     def with_hint(host: Unreachable) -> Unreachable:
         for cause in causes:
-            stopped = cause.incident.absent if cause.incident and cause.incident.is_orderly else ()
+            stopped = {name for stop in cause.orderly_stops for name in stop.absent}
             if host.name in stopped and host.kind is ConnectionFailure.OFF:
                 why = "it was stopped in an orderly way, and is probably switched off"
                 return host._replace(why=why, hint="")

@@ -239,7 +239,7 @@ def _stopped_nodes(causes: Sequence[Cause], snapshots: Snapshots) -> Iterator[Pl
     logs = (member.facts.get(Log) for member in snapshots.members)
     now = max((log.now for log in logs if isinstance(log, Log) and not log.pasted), default=None)
     for cause in causes:
-        if (incident := cause.incident) and incident.is_orderly and is_deliberate(cause):
+        for incident in cause.orderly_stops if is_deliberate(cause) else cause.earlier_stops:
             roster = Roster(snapshots.members)
             for name in incident.absent:
                 if name not in roster.aliases or _is_stopped(roster.aliases[name], snapshots):

@@ -94,6 +94,13 @@ class Cause(NamedTuple):
     """Hints at what is behind the finding, the most informative first."""
     incident: Incident | None = None
     """The incident in the logs whose effects the findings show."""
+    earlier_stops: tuple[Incident, ...] = ()
+    """The orderly stops before `incident` that explain why further nodes of the findings are down."""
+
+    @property
+    def orderly_stops(self) -> tuple[Incident, ...]:
+        own = (self.incident,) if self.incident and self.incident.is_orderly else ()
+        return (*own, *self.earlier_stops)
 
     @property
     def findings(self) -> tuple[Reported, ...]:
