@@ -16,7 +16,7 @@ from .cluster_files import corosync_conf
 from .faults import CONF
 from .fixtures import lab
 from .lab import Lab
-from .node import CHECKOUT
+from .node import CHECKOUT, Node
 from .plan import Plan
 from .polling import until
 
@@ -41,6 +41,11 @@ for old, new in ("13", "24"):
     BETA = BETA.replace(f"name: n{old}", f"name: n{new}").replace(f"0.0.{old}", f"0.0.{new}")
 FILES = {CONF: corosync_conf(Plan()), f"n3:{CONF}": BETA, f"n4:{CONF}": BETA}
 PLAYBOOK = str(CHECKOUT / "packaging/ansible/diagnose.yml")
+
+
+def install_hadoctor(desk: Node) -> None:
+    start = shlex.join(["env", f"PYTHONPATH={CHECKOUT}", desk.python, "-Bm", "hadoctor"])
+    desk.write("/usr/local/bin/hadoctor", f'#!/bin/sh\nexec {start} "$@"\n', 0o755)
 
 
 @pytest.fixture(autouse=True)
@@ -71,8 +76,7 @@ def test_the_worst_cluster_comes_first(lab: Lab) -> None:
         joined = "corosync-quorumtool -s | grep '^Nodes: *2$' && ss -Hltn sport 22 | grep ."
         assert until(lambda: all(node.sh(joined).code == 0 for node in both.nodes), bool)
         both["n4"].stop("corosync")
-        start = shlex.join(["env", f"PYTHONPATH={CHECKOUT}", desk.python, "-Bm", "hadoctor"])
-        desk.write("/usr/local/bin/hadoctor", f'#!/bin/sh\nexec {start} "$@"\n', 0o755)
+        install_hadoctor(desk)
         desk.write("/run/inventory", INVENTORY)
         # Only these rules: light nodes have warnings of their own.
         options = {"hadoctor_reports": "/run/reports", "hadoctor_options": ["--select", "RUN017"]}
