@@ -111,3 +111,25 @@ def test_the_logs_of_a_healthy_cluster_are_normal_from_its_boot(cli, bundle):
             if file.size and file.name.endswith(names)
         ]
     assert {run(cli, "diagnose", log).code for log in logs} == {0}
+
+
+NO_DATADIR = "mysql(db)[4]: ERROR: Datadir /srv/db doesn't exist"
+STDERR = (
+    "pacemaker-execd[6]:  info: db_start_0[4] error output [ runuser: cannot change directory ]"
+)
+RESULT = "pacemaker-controld[7]:  notice: Result of {} operation for db on a: {}".format
+
+
+@pytest.mark.parametrize(
+    ("lines", "code"),
+    [
+        ((NO_DATADIR, RESULT("probe", "not running (Datadir /srv/db doesn't exist)")), 0),
+        ((NO_DATADIR, RESULT("probe", "not installed")), 1),
+        ((NO_DATADIR, RESULT("probe", "not running"), NO_DATADIR), 1),
+        ((STDERR, RESULT("start", "ok")), 0),
+        ((RESULT("probe", "not running"), STDERR), 1),
+    ],
+)
+def test_the_output_of_an_action_counts_unless_it_succeeded(cli, lines, code):
+    text = "".join(f"Feb 11 08:00:01 a {line}\n" for line in lines)
+    assert run(cli, "diagnose", START + text).code == code

@@ -31,6 +31,7 @@ from hadoctor.facts.logs.failures import (
     FailedAction,
     LogRecords,
     executions,
+    output_of_successes,
     parse_agent_line,
     rank_agent_lines,
     read_action,
@@ -216,14 +217,15 @@ def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ())
         times.setdefault(event.kind, []).append(event.time)
     cancelled = set(_cancelled_positions(timeline, catalogue))
     groups: dict[tuple[str, str], list[Event]] = {}
-    accounted: set[int] = set()
+    routine = frozenset(output_of_successes(records))
+    accounted = set(routine)
     for number, event in enumerate(timeline):
         # An entry of the catalogue can name other kinds of messages: a later one in `until` resolves it, a
         # nearby one in `unless` makes it harmless, and the one in `then` must follow for it to count. `says`
         # is its explanation.
         kind = catalogue[event.kind]
         resolved = any(last_position.get(name, -1) > number for name in kind.until.split())
-        expected = any(
+        expected = event.number in routine or any(
             _was_logged(times, name, event.time - RELATED_SECONDS, event)
             for name in kind.unless.split()
         )

@@ -352,6 +352,42 @@ def parse_agent_line(record: Record) -> AgentLine | None:
     return None
 
 
+def output_of_successes(records: Sequence[Record]) -> Iterator[int]:
+    """Yields the positions of the records that belong to successful actions, and so show no problem: all that
+    an agent says in a probe, which finds files missing on a standby, and the standard error of other actions.
+    A resource that has ever failed in the log keeps all its lines."""
+    runs = list(executions(records))
+    failed = {run.resource for run in runs if run.failed}
+    successes = {run.position: run for run in runs if run.resource not in failed}
+    since_result: dict[str, list[tuple[int, AgentLine]]] = {}
+    last_task: dict[str, str] = {}
+    # A recurring monitor prints the same again, but only its first result is logged.
+    usual: set[tuple[str, str]] = set()
+    for position, record in enumerate(records if successes else ()):
+        run = successes.get(position)
+        if run:
+            last_task[run.resource] = run.task
+            began = (run.began or run.ended - FINAL_SECONDS) // 1
+            for earlier, line in since_result.pop(run.resource, ()):
+                is_output = line.is_stderr and not line.is_reason
+                if records[earlier].time >= began and (is_output or run.task == "probe"):
+                    yield earlier
+                    if is_output:
+                        usual.add((line.resource, line.text))
+            if run.task == "probe":
+                yield position
+        elif any(mark in record.line for mark in ("output [", "stderr [", "ERROR", "WARNING")):
+            whole, said = _WHOLE_OUTPUT.search(record.line), parse_agent_line(record)
+            if whole:
+                # The controller repeats the output of a probe after its result.
+                if last_task.get(whole[1]) == "probe" and "_monitor_0" in record.line:
+                    yield position
+            elif said and (said.resource, said.text) in usual:
+                yield position
+            elif said:
+                since_result.setdefault(said.resource, []).append((position, said))
+
+
 def rank_agent_lines(run: Sequence[AgentLine]) -> list[AgentLine]:
     """Returns the most telling lines of one run of an agent: its exit reason, then its own messages from
     the first on, and standard error last. Later messages tend to be consequences."""
