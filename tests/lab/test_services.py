@@ -160,8 +160,9 @@ def test_a_drill_measures_the_port_and_says_why_a_start_failed(lab: Lab) -> None
         standby.run("systemctl", "reset-failed", "haproxy", check=True)
         clean_up(cluster)
     outcome = json.loads(done.out)
-    (port,) = outcome["ports"]
-    assert (port["port"], port["away"]["ended"], port["back"]["ended"]) == (443, False, True)
+    # Other services may run on the same node, and they do fail over.
+    (port,) = (port for port in outcome["ports"] if not port["away"]["ended"])
+    assert (port["port"], port["back"]["ended"]) == (443, True)
     (down,) = outcome["away"]["down"]
     assert HAPROXY.certificate in down["why"]
 
