@@ -18,21 +18,24 @@ SHOWN = {
     if block.kind == "transcript"
     for one in block.commands
 }
-WHY = "hadoctor why web facts/"
-WITHOUT_SCHEDULER = """
-    'web' is stopped: location 'cli-ban-web-on-n1' bans it from n1
-    the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed
-    …
-    past incidents were not checked: they need the logs of the nodes
-"""
+WITHOUT_SCHEDULER = {
+    "hadoctor diagnose before/": "…CLU011 '/etc/nginx/nginx.conf' differs between n1 and n2…",
+    "hadoctor why nginx facts/": """
+        'nginx' is stopped…
+        the start of 'nginx' failed on n2 (not installed)
+        the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed
+        …unknown directive "worker_conections" in /etc/nginx/nginx.conf:8…
+    """,
+}
 
 
 def answers(*, scheduler: bool) -> dict[str, str]:
-    return SHOWN if scheduler else SHOWN | {WHY: WITHOUT_SCHEDULER}
+    return SHOWN if scheduler else SHOWN | WITHOUT_SCHEDULER
 
 
 def test_the_readme_asks_the_five_questions() -> None:
-    assert [line.split()[1] for line in SHOWN] == ["check", "diagnose", "history", "why", "plan"]
+    commands = dict.fromkeys(line.split()[1] for line in SHOWN)
+    assert list(commands) == ["check", "diagnose", "history", "why", "plan"]
 
 
 @pytest.mark.slow

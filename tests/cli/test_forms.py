@@ -24,7 +24,7 @@ from tests.extent import EVERYTHING
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 SAMPLES = FIXTURES / "forms"
-FACTS = FIXTURES / "demo/facts"
+FACTS = FIXTURES / "cut-off"
 LOG = """\
 Mar 10 04:12:01 elm1 corosync[1402]:   [TOTEM ] A processor failed, forming new configuration.
 Mar 10 04:12:05 elm1 corosync[1402]:   [TOTEM ] Failed to receive the leave message. failed: 2

@@ -19,7 +19,7 @@ from tests.cli.test_check import BAD
 from tests.rules.cases import load_base
 
 SCHEMA = json.loads(schema_text())
-MANUAL = (Path(__file__).parents[2] / "docs/settings.md").read_text()
+MANUAL = (Path(__file__).parents[2] / "docs/commands.md").read_text()
 CONF = load_base("two-nodes").text + "quorum {\n provider: corosync_votequorum\n two_node: 1\n}\n"
 
 
@@ -150,6 +150,6 @@ def test_unused_suppressions_are_removed(cli, name, text, form, unused, needed):
 def test_the_manual_lists_the_shortcuts_of_a_lab():
     from hadoctor.engine.settings import USUAL_IN_A_LAB
 
-    manual = (Path(__file__).parents[2] / "docs" / "settings.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs" / "commands.md").read_text()
     row = next(line for line in manual.splitlines() if line.startswith("| `lab` |"))
     assert re.findall(r"[A-Z]{3}\d{3}", row) == list(USUAL_IN_A_LAB)

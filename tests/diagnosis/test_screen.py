@@ -57,9 +57,9 @@ def of_saved_node(path):
 CLUSTERS = sorted(path.stem for path in FOLDER.glob("*.json") if path.stem != "healthy")
 SOURCES = {
     "cluster": {name: partial(of_cluster, name) for name in CLUSTERS}
-    | {"demo": partial(of_files, FIXTURES / "demo/facts")},
+    | {name: partial(of_files, FIXTURES / name) for name in ("cut-off", "demo/facts")},
     "node": {name: partial(of_node, name, "n1") for name in CLUSTERS}
-    | {path.stem: partial(of_saved_node, path) for path in FIXTURES.glob("demo/facts/*.json")},
+    | {path.stem: partial(of_saved_node, path) for path in FIXTURES.glob("cut-off/*.json")},
     "bundle": {
         path.name: partial(of_files, path) for path in sorted(FIXTURES.glob("bundles/[df]*.tar.xz"))
     },
@@ -209,7 +209,7 @@ def test_what_is_left_out_is_counted_and_shown_with_verbose():
 
 
 def test_a_live_cib_is_quoted_only_with_verbose():
-    made = alone(load((FIXTURES / "demo/facts/n1.json").read_bytes()), select_rules(("CON002",)))
+    made = alone(load((FIXTURES / "cut-off/n1.json").read_bytes()), select_rules(("CON002",)))
     short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
     assert "cli-ban-web-on-n1" in short
     for text in ("cibadmin --query:", "<rsc_location"):

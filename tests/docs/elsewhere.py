@@ -8,7 +8,10 @@ TESTED = {
     r"make demo|\. \.venv/": "test_readme.py::test_the_demo",
     r"\./hadoctor\.pyz ": "lab/test_packages.py::test_from_installation_to_removal",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",
-    r"ansible-playbook |cat hadoctor-reports/": (
+    r"ansible-playbook .* rolling-update": (
+        "lab/test_rolling_update.py::test_all_nodes_reboot_and_no_write_is_lost"
+    ),
+    r"ansible-playbook .* diagnose|cat hadoctor-reports/": (
         "lab/test_playbook.py::test_the_worst_cluster_comes_first"
     ),
     r"hadoctor check --pre-commit": "cli/test_pre_commit.py::test_every_commit_checks_all_clusters",

@@ -11,7 +11,7 @@ import pytest
 
 from .pages import PAGES, ROOT, inline, tokens
 
-DOCUMENTS = sorted({*PAGES, *(one.name for one in ROOT.glob("*.md"))})
+DOCUMENTS = sorted({*PAGES, "bench/README.md", *(one.name for one in ROOT.glob("*.md"))})
 SOURCES = ("hadoctor", "rules", "grammars", "packaging", "bench", "Makefile", "action.yml")
 
 
@@ -43,7 +43,7 @@ def test_links_lead_somewhere(page):
     assert list(filter(is_broken, links(page))) == []
 
 
-@pytest.mark.parametrize("source", SOURCES)
+@pytest.mark.parametrize("source", [*SOURCES, "fixtures/demo", "CONTRIBUTING.md"])
 def test_the_source_names_pages_that_exist(source):
     broken = [
         f"{file.relative_to(ROOT)}: {link}"
@@ -60,3 +60,9 @@ def test_every_page_can_be_reached_from_the_readme():
     for page in reached:
         reached += {link.partition("#")[0] for link in links(page)} & set(PAGES) - set(reached)
     assert set(PAGES) - set(reached) == set()
+
+
+def test_pages_that_a_release_names_still_exist():
+    """The demo of 0.2.0 prints the first two. Its Makefile and source name the others."""
+    named = ("docs/tutorial.md", "docs/on-call.md", "docs/install.md", "docs/commands.md")
+    assert list(filter(is_broken, named)) == []

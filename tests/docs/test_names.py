@@ -12,6 +12,7 @@ from hadoctor.engine.registry import all_rules, find_group, find_rule
 from hadoctor.model.pacemaker import agents
 from hadoctor.report import FORMATS
 
+from . import rule_list
 from .pages import PAGES, ROOT, inline, text_of
 from .words import options
 
@@ -39,7 +40,7 @@ def test_each_option_is_on_a_page_that_names_its_command(command):
 def test_formats_and_exit_codes_are_described():
     assert [name for name in FORMATS if f"`{name}`" not in MANUAL] == []
     codes = [code for name, code in vars(Exit).items() if name.isupper()]
-    assert any(all(f"\n| {code} |" in text_of(page) for code in codes) for page in PAGES)
+    assert re.findall(r"(?m)^\| (\d) \|", MANUAL) == list(map(str, codes)), "one table has them"
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -76,3 +77,14 @@ def test_counts(page):
     pattern = r"(?i)(more than )?\b(\d{3,})\s+(?:[a-z-]+\s+){0,3}?(rules|agents)\b"
     for at_least, number, what in re.findall(pattern, text_of(page)):
         assert int(number) < counts[what] if at_least else int(number) == counts[what]
+
+
+def test_the_list_of_rules_is_current():
+    if text_of(rule_list.PAGE) != rule_list.render():
+        pytest.fail(f"{rule_list.PAGE} is out of date; run: {rule_list.COMMAND}", pytrace=False)
+
+
+def test_the_manual_stays_short():
+    pages = [text_of(page) for page in PAGES if page.startswith("docs/")]
+    assert len(pages) <= 25
+    assert sum(len(text.split()) for text in pages) < 30_500

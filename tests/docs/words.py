@@ -93,7 +93,7 @@ def needs_cluster(line: str) -> bool:
 
 def _is_live(arguments: list[str]) -> bool:
     given = parsed(arguments)
-    if "help" in given:
+    if "help" in given or arguments[0] == "rule":
         return False
     if given.keys() & {"all_", "on", "install_completion"} or given.get("what") == "facts":
         return True

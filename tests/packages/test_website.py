@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.engine.registry import rule_files
 from hadoctor.report.text import page_url
+from hadoctor.rule import RELEASED
 from tests.browser import emulate, errors, scrolls_sideways
 
 pytestmark = pytest.mark.real
@@ -22,6 +23,12 @@ def test_every_link_leads_to_a_page(dist, monkeypatch):
     monkeypatch.setenv("HADOCTOR_DOCS_URL", "html/")
     assert [one.code for one in rule_files() if not (dist / page_url(one.code)).is_file()] == []
     assert page_url("OURS001") == ""
+
+
+def test_the_addresses_that_releases_print_still_work(dist):
+    """Stored SARIF reports and older installations link to them."""
+    codes = " ".join(RELEASED.values()).split()
+    assert [code for code in codes if not (dist / f"html/rules/{code}.html").is_file()] == []
 
 
 def test_a_page_names_the_version_that_introduced_its_rule(dist):

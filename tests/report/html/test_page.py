@@ -111,7 +111,7 @@ def test_a_bundle():
 
 
 def test_the_time_of_collection_is_written_for_people():
-    header = parsed(html("diagnose", FIXTURES / "demo" / "facts")).find(".//header")
+    header = parsed(html("diagnose", FIXTURES / "cut-off")).find(".//header")
     assert "collected 2026-12-26 16:31:52 UTC" in words(header)
 
 
