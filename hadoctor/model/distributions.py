@@ -207,6 +207,8 @@ FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(boot_file.unit for boot_fil
 CHRONY_UNITS = from_all_distributions(lambda distro: [distro.chrony.unit])
 CHRONY_FILES = from_all_distributions(lambda distro: [distro.chrony.conf])
 LOG_FOLDERS = from_all_distributions(lambda distro: [distro.logs])
+IFCFG_FOLDERS = (f"{RHEL.settings}/network-scripts", f"{SUSE.settings}/network")
+"""The folders with an ifcfg file for each network interface."""
 GUEST_AGENT_FILE = "/etc/default/instance_configs.cfg"
 """The settings of Google's guest agent, which are in this folder on all distributions."""
 EDITOR = sh("${EDITOR:-vi}")

@@ -17,6 +17,7 @@ from hadoctor.facts.node.host import BootMounts, NextBoot
 from hadoctor.facts.node.network import Sockets
 from hadoctor.model import host_files
 from hadoctor.model.address import parse
+from hadoctor.model.distributions import IFCFG_FOLDERS
 
 # Reads fstab, and the links that enable mount units.
 
@@ -55,8 +56,7 @@ _NETWORK_FILES = {
     "/etc/netplan": r".*\.yaml",
     "/etc/systemd/network": r".*\.network",
     "/etc/NetworkManager/system-connections": r"[^.~]+|.*\.nmconnection",
-    "/etc/sysconfig/network-scripts": r"ifcfg-[\w:-]+(\.\d+)?",
-    "/etc/sysconfig/network": r"ifcfg-[\w:-]+(\.\d+)?",
+    **dict.fromkeys(IFCFG_FOLDERS, r"ifcfg-[\w:-]+(\.\d+)?"),
 }
 """The folders of the programs that set up the network, with the names of the files that they read."""
 _ADDRESS_LINE = rb"^[^#;\n]{0,80}(?:addr|- )[^#\n]{0,300}"
