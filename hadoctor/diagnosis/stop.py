@@ -161,7 +161,7 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
     elif any(view.at_work or view.changed or view.pending for view in views if view):
         yield "the cluster is still starting or stopping resources"
     elif not state.quorate and state.no_quorum_policy != "ignore":
-        yield "the cluster has no quorum, so it does not know what runs on the missing nodes"
+        yield "the cluster has no quorum, so what runs on the missing nodes is unknown"
     for name, node in cluster.nodes.items():
         if node.fact(ClusterState) and name not in state.online_names and not joining:
             yield f"Pacemaker runs on {name}, but not together with the other nodes"

@@ -166,11 +166,11 @@ def _evidence(change: ResourceChange) -> str:
 
 def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
     if reboot.comes_back:
-        text = "comes back by itself (units, firewall, addresses, mounts, files)"
+        text = "comes back automatically (units, firewall, addresses, mounts, files)"
     elif reboot.comes_back is False:
         text = "does not come back as it is now"
     else:
-        text = "may not come back by itself" if reboot.doubts else "was not fully checked"
+        text = "may not come back automatically" if reboot.doubts else "was not fully checked"
     yield "reboot", _STYLES[reboot.comes_back], f"{reboot.node} {text}"
     yield from (("", "", f"- {why}") for why in (*reboot.obstacles, *reboot.doubts))
     prefix = "not checked: " if reboot.obstacles or reboot.doubts or reboot.dangers else ""
