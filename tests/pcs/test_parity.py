@@ -29,6 +29,7 @@ ABOUT_THE_NOTATION = {
     "fixtures/corpus/crm/settings-032.crm": "the crm shell creates no level from this statement",
     "fixtures/corpus/crm/mut-05-extra-booth-geo-tickets.crm": "the crm shell rejects the text",
     "fixtures/released/5dcbf26/generate/web/cluster.crm": "converting drops its suppression",
+    "fixtures/released/ad235615/generate/shop/cluster.crm": "converting drops its suppression",
     "fixtures/released/generate/lab/cluster.crm": "converting drops its suppression",
 }
 """The clusters whose findings differ."""
