@@ -83,7 +83,7 @@ def _corosync_2_signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
 
 def _uses_corosync_3(conf: Corosync, keys: set[str]) -> bool:
     """Returns whether the file uses something that corosync 3 introduced."""
-    from hadoctor.model.schema import schema_for
+    from hadoctor.model.options import schema_for
 
     old = schema_for(COROSYNC_2)
     newer = (

@@ -5,7 +5,7 @@ For corosync.conf:
 * `cmap` is the map of keys that corosync stores.
 * `corosync` is the effective configuration, with its `links` and `votes`. It also edits a file by key.
 * `address` parses one address; `addresses` computes networks and lists the addresses of a file.
-* `options` lists all options, with the types in `option`; `schema` has the options of one release.
+* `options` lists all options and those of each release, with the types in `option`.
 * `outline` walks the syntax tree; `invalid_text` finds names and values that corosync cannot use.
 * `clusters` groups and compares several files; `reload` says what a change needs to take effect.
 

@@ -13,7 +13,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.model.option import Kind, Option, parse_dscp, strtol
-from hadoctor.model.schema import Schema, schema_for
+from hadoctor.model.options import Schema, schema_for
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section
 from hadoctor.target import Target

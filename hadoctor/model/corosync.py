@@ -21,9 +21,9 @@ from hadoctor.model.links import (
     read_links,
     read_nodes,
 )
+from hadoctor.model.options import Schema, schema_for
 from hadoctor.model.options.totem import CIPHERS, KNET_CIPHERS
 from hadoctor.model.outline import outline
-from hadoctor.model.schema import Schema, schema_for
 from hadoctor.model.votes import Votes, read_votes, tie_breaker_ids
 from hadoctor.source import Source, Span
 from hadoctor.syntax.tree import Document, Junk, Section

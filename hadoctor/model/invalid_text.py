@@ -12,8 +12,8 @@ from hadoctor.finding import Blocks
 from hadoctor.model.cmap import _KEY_CHARACTERS, CmapFault, Entry, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile, logfiles
 from hadoctor.model.option import Kind, Option, parse_dscp, strtol
+from hadoctor.model.options import Schema
 from hadoctor.model.outline import outline
-from hadoctor.model.schema import Schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Pair, Section
 

@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
-from hadoctor.model.schema import Schema
+from hadoctor.model.options import Schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Junk, Node, Pair, Section, SyntaxProblemKind
 from hadoctor.thing import Thing

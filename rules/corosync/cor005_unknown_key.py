@@ -62,8 +62,8 @@ from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.cmap import PATH_MAX
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_text import illegal_characters, option_of_dotted_key
+from hadoctor.model.options import describe_supporting_releases, suggest_key
 from hadoctor.model.outline import LineFault, TreePosition, merge_faults, pairs
-from hadoctor.model.schema import describe_supporting_releases, suggest_key
 from hadoctor.phrase import IGNORED, did_you_mean, either
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.syntax.tree import Pair

@@ -58,8 +58,8 @@ quorum {
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_text import illegal_characters
+from hadoctor.model.options import describe_supporting_releases, suggest_section
 from hadoctor.model.outline import TreePosition, broken_head_lines, is_known_section, outline
-from hadoctor.model.schema import describe_supporting_releases, suggest_section
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section

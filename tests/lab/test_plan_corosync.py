@@ -9,8 +9,8 @@ import pytest
 
 from hadoctor.collect.inputs.corosync import subject
 from hadoctor.model.option import Kind
+from hadoctor.model.options import schema_for
 from hadoctor.model.reload import Requires
-from hadoctor.model.schema import schema_for
 from hadoctor.repair.distribute import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration
 from hadoctor.scheduler.plan.corosync import CorosyncAction, predict

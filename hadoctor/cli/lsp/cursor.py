@@ -16,11 +16,11 @@ from hadoctor.model.cib import load
 from hadoctor.model.cib.schema.grammar import ElementForm, forms_of
 from hadoctor.model.cib.schema.shape import BOOLEAN, INFINITY, SCORE
 from hadoctor.model.crm.objects import CONSTRAINTS, CONTAINERS, KINDS, default_provider
+from hadoctor.model.options import Schema, schema_for
 from hadoctor.model.pacemaker import agents, options
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pcs.resources import ocf_agent
-from hadoctor.model.schema import Schema, schema_for
 from hadoctor.report import explain
 from hadoctor.report.explain import agent_pages, summarize_parameter
 from hadoctor.source import Source

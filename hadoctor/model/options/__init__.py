@@ -2,12 +2,19 @@
 releases treat differently has one `Option` for each range of releases. The release 3.1.11 stands for
 corosync's main branch after 3.1.10.
 
-The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the options."""
+The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the options.
+A `Schema` has the options of one release."""
 
 from __future__ import annotations
 
-from hadoctor.model.option import Option
+import re
+from collections.abc import Sequence
+from functools import cache
+
+from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import links, logging, nodes, system, timers, totem
+from hadoctor.source import suggest
+from hadoctor.target import Target
 
 OPTIONS: tuple[Option, ...] = (
     *totem.OPTIONS,
@@ -17,3 +24,129 @@ OPTIONS: tuple[Option, ...] = (
     *logging.OPTIONS,
     *system.OPTIONS,
 )
+RING_ADDRESS = r"ring\d+_addr"
+
+
+class Schema:
+    """Every option that one release knows. Sections are schema paths (`totem.interface`)."""
+
+    def __init__(self, target: Target) -> None:
+        self.target = target
+        self.options = {option.path: option for option in OPTIONS if option.applies_to(target)}
+        self._keys: dict[str, list[str]] = {}
+        self._sections_by_key: dict[str, list[str]] = {}
+        for option in self.options.values():
+            self._keys.setdefault(option.section, []).append(option.key)
+            self._sections_by_key.setdefault(option.key, []).append(option.section)
+        self.sections = set(self._keys)
+        """The paths of all sections that contain an option, directly or in a subsection."""
+        for section in tuple(self.sections):
+            while section := section.rpartition(".")[0]:
+                self.sections.add(section)
+
+    def option(self, section: str, key: str) -> Option | None:
+        """Returns the option `key` of a section. None means that corosync stores the key but ignores it."""
+        if "." in key:
+            return None  # corosync stores a key with a dot under that path, but it has no effect
+        option = self.options.get(f"{section}.{key}" if section else key)
+        if option is not None:
+            return option
+        if section == "nodelist.node" and re.fullmatch(RING_ADDRESS, key):
+            return self.options.get("nodelist.node.ringX_addr")
+        if section == "quorum.device.heuristics" and key.startswith("exec_"):
+            return self.options.get("quorum.device.heuristics.exec_NAME")
+        if section.startswith("resources.process."):
+            return self.options.get(f"resources.process.NAME.{key}")
+        return None
+
+    def keys(self, section: str) -> Sequence[str]:
+        """Returns the names of the options of a section."""
+        return self._keys.get(section, ())
+
+    def sections_with_option(self, key: str) -> Sequence[str]:
+        """Returns the sections that have an option of this name."""
+        return self._sections_by_key.get(key, ())
+
+    def kind_of(self, section: str, key: str, state: str) -> Kind:
+        """Returns the type with which corosync stores the key. Usually it depends on the whole path, but in
+        `resources` only on the key. `state` is the state of corosync's parser, named after the innermost
+        enclosing section that the parser treats specially, such as `resources.system`."""
+        if state == "resources" and key == "watchdog_timeout":
+            return Kind.U32
+        if key == "poll_period" and state in self._polled_sections:
+            return Kind.U64
+        option = self.option(section, key)
+        return option.kind if option else Kind.TEXT
+
+    @property
+    def _polled_sections(self) -> tuple[str, ...]:
+        """Returns the sections in which poll_period is a number."""
+        memory = ("resources.system.memory_used", "resources.process.memory_used")
+        if self.target.before("3.0"):
+            return memory
+        return ("resources.system", "resources.process", *memory)
+
+
+@cache
+def schema_for(target: Target) -> Schema:
+    return Schema(target)
+
+
+# The releases that know an option, and the probable meaning of an unknown one.
+
+
+@cache
+def _options_by_path() -> dict[str, list[Option]]:
+    """Returns the options by path. Each is listed under its own path and under the paths of its
+    sections."""
+    index: dict[str, list[Option]] = {}
+    for option in OPTIONS:
+        path = option.path
+        while path:
+            index.setdefault(path, []).append(option)
+            path = path.rpartition(".")[0]
+    return index
+
+
+def describe_supporting_releases(path: str, target: Target) -> str:
+    """Returns which other releases support this option or section, such as `requires corosync 3.1 or
+    later`; empty if none does."""
+    rows = _options_by_path().get(path, [])
+    later = [row.since for row in rows if row.since and target.before(row.since)]
+    if later:
+        first = min(later, key=lambda text: tuple(map(int, text.split("."))))
+        # In the table of options, 3.1.11 stands for the next release, whose number is not known yet.
+        return (
+            "requires the release after 3.1.10"
+            if first == "3.1.11"
+            else f"requires corosync {first} or later"
+        )
+    earlier = [row.until for row in rows if row.until and target.since(row.until)]
+    if earlier:
+        last = max(earlier, key=lambda text: tuple(map(int, text.split("."))))
+        return "works only in corosync 2" if last == "3.0" else f"works only before corosync {last}"
+    return ""
+
+
+def suggest_key(schema: Schema, section: str, key: str) -> str | None:
+    """Returns the key of the section that `key` is probably meant to be."""
+    known: list[str] = []
+    for name in schema.keys(section):
+        if name == "ringX_addr":
+            # Corosync has the links 0 to 7.
+            known += [f"ring{number}_addr" for number in range(8)]
+        elif not name.endswith("_NAME"):
+            known.append(name)
+    return suggest(key, known)
+
+
+def suggest_section(schema: Schema, path: str) -> str | None:
+    """Returns the section that the last part of the path is probably meant to be."""
+    parent, _, name = path.rpartition(".")
+    prefix = f"{parent}." if parent else ""
+    known = [
+        section.removeprefix(prefix)
+        for section in schema.sections
+        if section and section.startswith(prefix) and "." not in section.removeprefix(prefix)
+    ]
+    return suggest(name, sorted(known))
