@@ -37,7 +37,7 @@ class Network(NamedTuple):
         return (
             isinstance(literal, Literal)
             and literal.family == self.family
-            and 0 <= literal.value - self.value < 2 ** (BITS[self.family] - self.length)
+            and network(literal, self.length) == self
         )
 
     @property
@@ -72,11 +72,12 @@ def smallest_common_network(literals: Sequence[Literal]) -> Network | None:
     families differ."""
     if len({literal.family for literal in literals}) != 1:
         return None
-    lowest, highest = min(literals), max(literals)
-    # The prefix ends before the first bit in which these two differ.
-    host_bits = (lowest.value ^ highest.value).bit_length()
-    first = lowest.value >> host_bits << host_bits
-    return Network(lowest.family, first, BITS[lowest.family] - host_bits)
+    from netaddr import spanning_cidr
+
+    # spanning_cidr needs at least two addresses, and only the lowest and the highest matter.
+    bounds = (min(literals), max(literals))
+    cidr = spanning_cidr([bound.to_netaddr() for bound in bounds])
+    return Network(cidr.version, cidr.first, cidr.prefixlen)
 
 
 def is_bindnetaddr_overridden(corosync: Corosync, number: int) -> bool:
