@@ -443,9 +443,13 @@ case $FIREWALL in
         if put "$here/nftables.conf" "$file" 755; then
             nft -f "$file" || stop "nft cannot load $file"
             lasts "$here/nftables.conf"
-            # systemd refuses to reload a unit that is not active.
-            if [ -n "$start" ] && [ -n "$unit" ] && ! systemctl is-active -q "$unit" && ask "start $unit"; then
-                systemctl start "$unit" || stop "$unit does not start: journalctl -u $unit"
+            # --yes does not start the unit, as existing command lines must not change more than they did.
+            if [ -n "$start" ] && [ -n "$unit" ] && ! systemctl is-active -q "$unit"; then
+                if [ -z "$yes" ] && ask "start $unit"; then
+                    systemctl start "$unit" || stop "$unit does not start: journalctl -u $unit"
+                else
+                    note "the rules are in effect, but $unit cannot be reloaded until: systemctl start $unit"
+                fi
             fi
         fi
         ;;
