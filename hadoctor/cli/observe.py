@@ -42,7 +42,8 @@ class Collector:
     `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
     node. With `account`, the report also gets an account of what has happened and what the cluster is doing
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
-    that. With `waiting`, it also asks what only --wait needs."""
+    that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
+    replicas, and leaves it to the caller to say why no node answers."""
 
     def __init__(
         self,
@@ -51,10 +52,10 @@ class Collector:
         bundles: Sequence[str] = (),
         *,
         account: bool = False,
-        waiting: bool = False,
+        for_planned_work: bool = False,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
-        self.waiting = waiting
+        self.for_planned_work = for_planned_work
         config, self.rules = load_config_and_rules(options)
         self.settings = config.settings()
 
@@ -121,7 +122,7 @@ class Collector:
     def _with_account(self, world: World, node: NodeSnapshot) -> NodeSnapshot:
         """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
         node = with_recent_log(world, node)
-        if not self.waiting:
+        if not self.for_planned_work:
             return node
         from hadoctor.collect.probe.node import with_settled_state
 
@@ -165,7 +166,7 @@ class Collector:
             node = run_all_probes(world, thorough=thorough)
             return self._with_account(world, node) if self.account else node
 
-        survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.waiting)
+        survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.for_planned_work)
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.snapshots import Snapshots, make_member
 

@@ -159,7 +159,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
     from hadoctor.cli.observe import Collector
 
-    collector = Collector(options, on, against, account=not against, waiting=True)
+    collector = Collector(options, on, against, account=not against, for_planned_work=True)
     # A fault that the settings hide from reports would still take a service down.
     collector.rules, collector.settings = select_rules(), Settings()
     try:
@@ -171,15 +171,11 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
 
 def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
     """Yields the cluster as each node sees it, with what all of them know about the replicas."""
-    routes = {result.name: result.route for result in snapshots.node_results}
     times = {origin.node: origin.collected_at for origin in snapshots.origins if origin.used}
-    answers = (member.facts.get(ReplicaReports) for member in snapshots.members)
-    replicas = ReplicaReports().combined(
-        [answer for answer in answers if isinstance(answer, ReplicaReports)]
-    )
+    replicas = snapshots.replica_reports
     for member in snapshots.members:
         view = cluster_of(member.facts.with_({ReplicaReports: replicas}), times.get(member.name, 0))
-        route = None if snapshots.local_member else routes.get(member.name)
+        route = snapshots.route_to(member.name)
         yield view if isinstance(view, Unknown) else view._replace(live=snapshots.live, route=route)
 
 

@@ -15,6 +15,7 @@ from hadoctor.facts.kinds import Unreachable
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event
 from hadoctor.facts.node.cluster import ClusterState, FailedOn
 from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
+from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Paths, group_peers
 from hadoctor.facts.subject import Input, Subject
@@ -25,6 +26,7 @@ from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.world import World
+    from hadoctor.collect.remote.route import SshRoute
     from hadoctor.collect.remote.survey import NodeResult
 
 
@@ -125,6 +127,19 @@ class Snapshots(NamedTuple):
         """Returns whether a node was asked only about itself, as in `local_snapshots`. Its
         `Subject.saved_facts_path` is then empty."""
         return not self.members[0].subject.saved_facts_path
+
+    @property
+    def replica_reports(self) -> ReplicaReports:
+        """Returns what all members together know about the replicas."""
+        answers = (member.facts.get(ReplicaReports) for member in self.members)
+        return ReplicaReports().combined(
+            [answer for answer in answers if isinstance(answer, ReplicaReports)]
+        )
+
+    def route_to(self, name: str) -> SshRoute | None:
+        """Returns the route on which to run a member's programs; None if those of this host will do."""
+        routes = {result.name: result.route for result in self.node_results}
+        return None if self.local_member else routes.get(name)
 
 
 def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:

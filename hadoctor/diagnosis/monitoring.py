@@ -50,10 +50,7 @@ class _ClusterView(NamedTuple):
 
 def _best_view(snapshots: Snapshots) -> _ClusterView | None:
     """Returns the view of a quorate member, preferably the DC; None if Pacemaker answers on no member."""
-    answers = (member.facts.get(ReplicaReports) for member in snapshots.members)
-    reports = ReplicaReports().combined(
-        [answer for answer in answers if isinstance(answer, ReplicaReports)]
-    )
+    reports = snapshots.replica_reports
     views = (
         _ClusterView(member, state, member.facts.with_({ReplicaReports: reports}))
         for member in snapshots.members
@@ -209,9 +206,7 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
         return {}
     examined = (member.facts.get(Readiness) for member in snapshots.members)
     readiness = {fact.node: fact for fact in examined if isinstance(fact, Readiness)}
-    routes = {result.name: result.route for result in snapshots.node_results}
-    route = None if snapshots.local_member else routes.get(view.member.name)
-    with Scheduler(TAKEOVER_TIMEOUT, route) as scheduler:
+    with Scheduler(TAKEOVER_TIMEOUT, snapshots.route_to(view.member.name)) as scheduler:
         takeovers = check_takeovers(scheduler, view.facts, readiness)
     failovers = takeovers.failovers if isinstance(takeovers, Takeovers) else ()
     answers = {failover.lost: _survives(failover, view, health) for failover in failovers}
