@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log, Symptom
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
 from hadoctor.repair.plan import Plan
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
@@ -34,6 +37,14 @@ def told(found: Plan) -> bool:
 
 def test_the_nodes_are_compared() -> None:
     assert told(planned(world(), GONE, conf=CONF))
+
+
+def test_packets_are_captured_on_the_port_of_their_link() -> None:
+    conf = re.sub(r"ring0_addr: 10.0.0.(\d)", r"\g<0>\nring1_addr: 10.0.1.\1", CONF)
+    running = RunningMap({**GONE.keys, "nodelist.node.1.ring1_addr": "10.0.1.2"})
+    routes = Routes((Route(1, "10.0.1.1", "10.0.1.2", "eth1"),))
+    found = planned(world(), running, routes, conf=conf)
+    assert "host 10.0.1.2 and udp port 5406" in str(found.procedures)
 
 
 def test_nobody_is_missing() -> None:

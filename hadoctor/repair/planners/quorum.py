@@ -15,6 +15,7 @@ from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle
+from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.repair.planners.script import on_all, on_each, remote, scp_host
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Repairs, repairs
@@ -105,7 +106,7 @@ def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -
 
 def _link_test_lines(route: Route, corosync: Corosync) -> Iterator[str]:
     device = route.interface
-    port = corosync.text("totem.interface.0.mcastport") or "5405"
+    port = {link.number: link.port for link in corosync.links}.get(route.link) or DEFAULT_PORT
     yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
     yield sh("$ ping -c 5 -- {}", route.peer)
     yield sh("$ ping -c 3 -M do -s 1400 -- {}", route.peer)
