@@ -182,7 +182,10 @@ def _commands(
         before.append(StopCommand(sh("crm_resource --wait --timeout={}", f"{WAIT_SECONDS}s")))
     before += (StopCommand(shell.stop_here, name) for name in plan.nodes)
     after = [StopCommand(shell.start_here, name) for name in plan.nodes]
-    return before, [*after, *(StopCommand(shell.online(name)) for name in emptied)]
+    # On a node that has only just started, `crm node online` reports success but has no effect.
+    members = (node.name for node in state.nodes if node.type == "member" and node.online)
+    peer = next((name for name in members if name not in plan.nodes), "")
+    return before, [*after, *(StopCommand(shell.online(name), peer) for name in emptied)]
 
 
 class _StopJudge:
