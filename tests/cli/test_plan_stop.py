@@ -162,6 +162,13 @@ class TestSavedFacts:
         assert stop["answer"] == "unsafe"
         assert text in str(stop["objections"])
 
+    def test_the_standby_is_ended_from_a_node_that_has_stayed(self, saved):
+        assert {"command": "crm node online n1", "node": "n2"} in saved()["commands"]["return"]
+
+    def test_a_doubt_about_the_reboot_is_in_the_first_line(self, saved, plan):
+        saved(n1={"NextBoot": {"new_key": "/etc/corosync/authkey"}})
+        assert "n1 may need help" in plan("--stop n1", "facts", "human").out.splitlines()[0]
+
     def test_a_busy_cluster_has_no_answer(self, saved):
         assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"
 

@@ -104,7 +104,10 @@ def _headline(plan: StopPlan) -> str:
     text = "yes, with these moves" if plan.answer is StopAnswer.MOVES else "yes"
     text += f": {nodes} may be stopped" + ("" if plan.live else ", as far as the input shows")
     stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
-    return f"{text}; but {listed(stuck)} will need help after a reboot" if stuck else text
+    if stuck:
+        return f"{text}; but {listed(stuck)} will need help after a reboot"
+    doubtful = [reboot.node for reboot in plan.reboots if reboot.doubts]
+    return f"{text}; but {listed(doubtful)} may need help after a reboot" if doubtful else text
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
