@@ -440,11 +440,13 @@ case $FIREWALL in
         ;;
     nftables)
         boot_file nft
+        new_rules=
+        cmp -s "$here/nftables.conf" "$file" || new_rules=1
         if put "$here/nftables.conf" "$file" 755; then
             nft -f "$file" || stop "nft cannot load $file"
             lasts "$here/nftables.conf"
             # --yes does not start the unit, as existing command lines must not change more than they did.
-            if [ -n "$start" ] && [ -n "$unit" ] && ! systemctl is-active -q "$unit"; then
+            if [ -n "$new_rules" ] && [ -n "$start" ] && [ -n "$unit" ] && ! systemctl is-active -q "$unit"; then
                 if [ -z "$yes" ] && ask "start $unit"; then
                     systemctl start "$unit" || stop "$unit does not start: journalctl -u $unit"
                 else
