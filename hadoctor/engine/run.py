@@ -18,12 +18,6 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.kinds import CollectionTime
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    by_resource,
-    can_start_resources,
-    stopped_resources,
-)
 from hadoctor.facts.subject import (
     COROSYNC,
     FLEET,
@@ -45,6 +39,7 @@ from hadoctor.thing import related
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
     from hadoctor.facts.invariants import Breach, Health
+    from hadoctor.facts.node.cluster import ClusterState
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.facts.reasons import Reasons, WhyDownQuestion
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -583,6 +578,13 @@ class _ReasonFinder:
     ) -> Subject:
         """Returns the subject with a `Reasons` fact, if resources are down and the scheduler can be asked
         why."""
+        from hadoctor.facts.node.cluster import (
+            ClusterState,
+            by_resource,
+            can_start_resources,
+            stopped_resources,
+        )
+
         cluster = subject.facts.get(ClusterState)
         if not (isinstance(cluster, ClusterState) and can_start_resources(cluster)):
             return subject
@@ -631,6 +633,7 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[WhyDownQ
 
     If stopped resources wait for each other, the reason lies with the one at the start of the chain, which
     `WaitFinder.root_blockers` finds. So only that one is asked about."""
+    from hadoctor.facts.node.cluster import by_resource, stopped_resources
     from hadoctor.facts.reasons import WaitFinder, WhyDownQuestion
 
     stopped = {
@@ -674,6 +677,8 @@ def with_takeovers(
     subjects: Sequence[Subject], routes: Mapping[str, SshRoute]
 ) -> tuple[Subject, ...]:
     """Returns the subjects with the facts that need all nodes of their cluster."""
+    from hadoctor.facts.node.cluster import ClusterState
+
     clusters: dict[object, list[Subject]] = {}
     for subject in (subject for subject in subjects if subject.scope == NODE):
         if isinstance(state := subject.facts.get(ClusterState), ClusterState):

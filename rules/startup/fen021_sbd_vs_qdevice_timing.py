@@ -71,7 +71,6 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fencing import Sbd
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
@@ -100,7 +99,7 @@ def sbd_vs_qdevice_timing(
     unit = services.get("sbd") if isinstance(services, Services) else None
     if isinstance(services, Services) and (unit is None or unit.enabled is False):
         return
-    watchdog = _watchdog_timeout(file.sbd, disks)
+    watchdog = _watchdog_timeout(file, disks)
     used = unit is not None or file.sbd.devices or isinstance(sbd_in_use, SbdInUse)
     if watchdog is None or not used:
         yield Unchecked("needs the node: whether it uses SBD, and the timeouts on its disks", place)
@@ -117,18 +116,18 @@ def sbd_vs_qdevice_timing(
             at=at,
             notes=(Note(entry.span if entry else place, f"sync_timeout: {sync_timeout} s"),),
             why=why,
-            fix=guided(_advice(file.sbd, sbd_in_use, sync_timeout + MARGIN_SECONDS)),
+            fix=guided(_advice(file, sbd_in_use, sync_timeout + MARGIN_SECONDS)),
             severity=Severity.ERROR if timeout < sync_timeout and not file.sbd.devices else None,
             # The watchdog timeout, in seconds, for the repair to set.
             data=sync_timeout + MARGIN_SECONDS,
         )
 
 
-def _advice(sbd: Sbd, sbd_in_use: SbdInUse | Unknown, seconds: int) -> str:
+def _advice(file: SbdFile, sbd_in_use: SbdInUse | Unknown, seconds: int) -> str:
     """Returns how to raise the watchdog timeout to `seconds`.
 
     Pacemaker must wait twice as long as the watchdog before it considers a node reset."""
-    if sbd.devices:
+    if file.sbd.devices:
         return f"create the disks again with a watchdog timeout of {seconds} s and a msgwait of {2 * seconds} s"
     # The name of the cluster property for that wait; empty if the cluster sets no fixed time.
     name = (
@@ -138,8 +137,9 @@ def _advice(sbd: Sbd, sbd_in_use: SbdInUse | Unknown, seconds: int) -> str:
     return f"set {name}={2 * seconds}, then {sbd_step}" if name else f"set {sbd_step}"
 
 
-def _watchdog_timeout(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
+def _watchdog_timeout(file: SbdFile, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
     """Returns the name, the seconds and the place of the watchdog timeout, or None if it is unknown."""
+    sbd = file.sbd
     if not sbd.devices:
         setting = sbd.get("SBD_WATCHDOG_TIMEOUT")
         at = setting.at if setting is not None else sbd.source.span(0, 0)

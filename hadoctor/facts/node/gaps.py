@@ -1,4 +1,6 @@
-"""What the probes could not find out, and which of these gaps keep a cluster from being called healthy."""
+"""What the probes could not find out, and which of these gaps keep a cluster from being called healthy.
+
+Every check imports this module, also one of a single file. So Pacemaker's facts are imported on first use."""
 
 from __future__ import annotations
 
@@ -8,12 +10,9 @@ from typing import NamedTuple, TypeGuard
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.compared import never_compared
-from hadoctor.facts.node.cluster import ClusterState, DiscardedCibs
-from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 # Facts that are incomplete, because their probe got only some of its answers or ran out of time.
 
@@ -63,11 +62,6 @@ class Unseen(NamedTuple):
 COROSYNC_PARTS: tuple[tuple[ClusterPart, type], ...] = (
     (ClusterPart.MEMBERSHIP, RunningMap),
     (ClusterPart.QUORUM, QuorumState),
-)
-PACEMAKER_PARTS: tuple[tuple[ClusterPart, type], ...] = (
-    (ClusterPart.CIB, Pacemaker),
-    (ClusterPart.RESOURCES, ClusterState),
-    (ClusterPart.FENCING, FenceHistory),
 )
 COROSYNC_DOWN = Unknown("corosync is not running", Missing.NOT_RUNNING)
 PACEMAKER_DOWN = Unknown("Pacemaker is not running", Missing.NOT_RUNNING)
@@ -122,6 +116,8 @@ def _corosync_runs(facts: Facts) -> bool:
 def is_remote_node(facts: Facts) -> bool:
     """Returns whether this is a Pacemaker Remote node: it has no corosync, but the cluster status is
     available."""
+    from hadoctor.facts.node.cluster import ClusterState
+
     return isinstance(facts.get(ClusterState), ClusterState) and not _corosync_runs(facts)
 
 
@@ -144,20 +140,29 @@ def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
         stack = facts.get(Stack)
         alive = isinstance(stack, Unknown) or stack.pacemaker is not None or remote
         down = None if alive else PACEMAKER_DOWN
-        for part, kind in PACEMAKER_PARTS:
-            yield from _part_if_unknown(
-                part, facts.get(kind), down if corosync_runs or remote else COROSYNC_DOWN
-            )
-        cluster = facts.get(ClusterState)
-        if isinstance(cluster, ClusterState):
-            # `at_work` means that Pacemaker is still starting or stopping resources.
-            if cluster.starting or cluster.at_work:
-                yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
-            discarded = facts.get(DiscardedCibs)
-            # An empty configuration may mean that Pacemaker has discarded the real one. Without the
-            # permission to look for discarded files, that cannot be ruled out.
-            if not cluster.resources and _is_permission_denied(discarded):
-                yield Unseen(ClusterPart.CIB, discarded)
+        yield from _unexamined_pacemaker_parts(
+            facts, down if corosync_runs or remote else COROSYNC_DOWN
+        )
+
+
+def _unexamined_pacemaker_parts(facts: Facts, down: Unknown | None) -> Iterator[Unseen]:
+    from hadoctor.facts.node.cluster import ClusterState, DiscardedCibs
+    from hadoctor.facts.node.fencing import FenceHistory
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    cluster = facts.get(ClusterState)
+    yield from _part_if_unknown(ClusterPart.CIB, facts.get(Pacemaker), down)
+    yield from _part_if_unknown(ClusterPart.RESOURCES, cluster, down)
+    yield from _part_if_unknown(ClusterPart.FENCING, facts.get(FenceHistory), down)
+    if isinstance(cluster, ClusterState):
+        # `at_work` means that Pacemaker is still starting or stopping resources.
+        if cluster.starting or cluster.at_work:
+            yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
+        discarded = facts.get(DiscardedCibs)
+        # An empty configuration may mean that Pacemaker has discarded the real one. Without the
+        # permission to look for discarded files, that cannot be ruled out.
+        if not cluster.resources and _is_permission_denied(discarded):
+            yield Unseen(ClusterPart.CIB, discarded)
 
 
 def _is_permission_denied(fact: object) -> TypeGuard[Unknown]:

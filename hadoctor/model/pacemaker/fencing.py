@@ -436,8 +436,6 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
 
 DEFAULT_WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
-# These patterns are not compiled here: every check of a corosync.conf loads this module, and most never
-# read a file of SBD.
 _SBD_ASSIGNMENT = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
 _QUOTED = r"""(?s)(["'])(.*)\1"""
 _SBD_GETOPT = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"

@@ -5,9 +5,9 @@ SBD_DEVICE has a wrong separator, a wrong number of disks, or an unstable name.
 
 import re
 
-from hadoctor.model.pacemaker.fencing import Sbd
+from hadoctor.facts.kinds import SbdFile
 
 
-def has_wrong_separator(sbd: Sbd) -> bool:
+def has_wrong_separator(file: SbdFile) -> bool:
     """Returns whether SBD reads several disks as one name, because only `;` separates disks."""
-    return any(re.search(r"[,\s]\s*/dev/", device) for device in sbd.devices)
+    return any(re.search(r"[,\s]\s*/dev/", device) for device in file.sbd.devices)

@@ -37,7 +37,7 @@ from . import has_wrong_separator
 @rule("FEN050", severity=Severity.ERROR, advice="separate the disks with ';'")
 def sbd_disk_separator(file: SbdFile) -> Findings:
     setting = file.sbd.get("SBD_DEVICE")
-    if setting is not None and has_wrong_separator(file.sbd):
+    if setting is not None and has_wrong_separator(file):
         yield Finding(
             f"the disks in SBD_DEVICE must be separated by ';': '{setting.value}'",
             setting.at,

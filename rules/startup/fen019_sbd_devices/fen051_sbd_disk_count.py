@@ -41,7 +41,7 @@ MAX_DISKS = 3
 @rule("FEN051", severity=Severity.ERROR)
 def sbd_disk_count(file: SbdFile) -> Findings:
     setting, devices = file.sbd.get("SBD_DEVICE"), file.sbd.devices
-    if setting is None or has_wrong_separator(file.sbd):
+    if setting is None or has_wrong_separator(file):
         return
     repeated = next((device for device in devices if devices.count(device) > 1), None)
     if repeated is not None:
