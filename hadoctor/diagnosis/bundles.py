@@ -11,7 +11,6 @@ from hadoctor import thing
 from hadoctor.collect.bundle.firewall import recorded_firewall
 from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS, find_nodes
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.outputs import recorded_fence_history
 from hadoctor.collect.bundle.status import ORIGIN, CibStatus
 from hadoctor.collect.bundle.tree import (
     CONF_FILE,
@@ -21,7 +20,7 @@ from hadoctor.collect.bundle.tree import (
     Tree,
     logged_events,
 )
-from hadoctor.collect.bundle.world import BundleWorld
+from hadoctor.collect.bundle.world import BundleWorld, recorded_fence_history
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.inputs.language import saved_facts_in

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.bundle.outputs import FENCE_EVENT_PATTERN
+from hadoctor.collect.bundle.world import FENCE_EVENT_PATTERN
 from hadoctor.collect.probe.pacemaker import seconds_between
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.records import LINE_MAX

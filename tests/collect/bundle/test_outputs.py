@@ -9,10 +9,10 @@ import time
 
 import pytest
 
-from hadoctor.collect.bundle import outputs
 from hadoctor.collect.bundle.firewall import recorded_firewall
 from hadoctor.collect.bundle.load import load
 from hadoctor.collect.bundle.tree import CollectedNode, Tree, logged_events
+from hadoctor.collect.bundle.world import addresses_json, answer_route_get
 from hadoctor.collect.probe.pacemaker import CRM_MON, read_cluster
 from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.collect.probe.routes import read_table_entry
@@ -97,13 +97,13 @@ def test_ip():
     one = node({"ip_-d_address": addresses, "ip_route_show_table_all": routes, "ip_rule": rules})
     ours, theirs = (
         interfaces.read_interfaces(Source("", text.encode()))
-        for text in (outputs.addresses_json(one), real)
+        for text in (addresses_json(one), real)
     )
     assert ours.interfaces == theirs.interfaces
     for peer, (answer,) in zip(peers, map(json.loads, answers), strict=True):
-        entry = read_table_entry(outputs.answer_route_get(one, peer).out)
+        entry = read_table_entry(answer_route_get(one, peer).out)
         assert (entry.interface, entry.gateway) == (answer["dev"], answer.get("gateway", ""))
-    assert not outputs.answer_route_get(one, "10.3.0.1").ok
+    assert not answer_route_get(one, "10.3.0.1").ok
 
 
 @pytest.mark.parametrize(

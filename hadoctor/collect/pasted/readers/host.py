@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.bundle.outputs import ip_addr_to_json
+from hadoctor.collect.bundle.world import ip_addr_to_json
 from hadoctor.collect.pasted.crm_mon import NO_LOG_LINE
 from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.collect.pasted.readers.corosync import has_omissions, read_tool_errors

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from hadoctor.collect.bundle.outputs import read_plain_fence_history
+from hadoctor.collect.bundle.world import read_plain_fence_history
 from hadoctor.collect.inputs.language import CONF, CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
 from hadoctor.collect.pasted.crm_mon import FIRST_LINE, FURTHER_LINE, parse_status, status_entries
