@@ -132,9 +132,9 @@ def _from_nodes(
     on: Sequence[str] | None, target: Sequence[str]
 ) -> Iterator[ClusterInput | Unknown]:
     from hadoctor.collect.inputs.snapshot import installed_targets, subjects
-    from hadoctor.collect.probe.applications import REPLICA_PROBES
     from hadoctor.collect.probe.node import probe_configurations
     from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
+    from hadoctor.collect.probe.replicas import PROBES as REPLICA_PROBES
 
     def poll(world: World) -> NodeSnapshot:
         return probe_configurations(world, *REPLICA_PROBES, *SERVICE_PROBES)

@@ -9,9 +9,9 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import ask_replicas
 from hadoctor.collect.probe.corosync import WITHOUT_KNET, link_states
 from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.replicas import ask_replicas
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown

@@ -8,8 +8,8 @@
   answer. `node` uses it to run all probes on a node.
 * `query` has helpers for probes.
 * `applications`, `clock`, `configuration`, `corosync`, `fencing`, `files`, `firewall`, `host`, `identity`,
-  `log`, `network`, `pacemaker`, `pings`, `routes` and `systemd` each cover one topic. They list their
-  probes in `PROBES`, and the commands and files that they need in `READS`.
+  `log`, `network`, `pacemaker`, `pings`, `replicas`, `routes` and `systemd` each cover one topic. They
+  list their probes in `PROBES`, and the commands and files that they need in `READS`.
 * `takeover` checks what the resources need in order to start, with the tasks and the sandbox of `isolation`.
 * `changes/` finds what has changed lately, if the other facts show trouble.
 * `inventory` records how a host is set up, `local_releases` finds the installed releases, and `outage`

@@ -167,7 +167,7 @@ def _host_name(world: World) -> str:
 def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:
     """Returns the node with what its PostgreSQL primaries say about their replicas now. The cluster counts
     as `at_work` unless its controller says that it is idle."""
-    from hadoctor.collect.probe.applications import with_postgresql
+    from hadoctor.collect.probe.replicas import with_postgresql
     from hadoctor.facts.node.replication import ReplicaReports
 
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)

@@ -20,7 +20,6 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import MYSQL_CONNECTIONS, query_mysql
 from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.gather import Probe, optional
 from hadoctor.collect.probe.log import (
@@ -32,6 +31,7 @@ from hadoctor.collect.probe.log import (
 )
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.packets import SMALL_PING, echo_request, open_icmp_socket, reply_number
+from hadoctor.collect.probe.replicas import MYSQL_CONNECTIONS, query_mysql
 from hadoctor.collect.probe.service_tasks import read_refusal, redis_refusal, service_processes
 from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.world import Mounts, World

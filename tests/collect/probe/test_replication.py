@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
-from hadoctor.collect.probe import applications, tasks
-from hadoctor.collect.probe.applications import ask_replicas
+from hadoctor.collect.probe import tasks
+from hadoctor.collect.probe.replicas import ask_replicas
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
@@ -184,7 +184,7 @@ def test_a_server_that_hangs(
     servers: Servers, monkeypatch: pytest.MonkeyPatch, hung: str, other: str
 ) -> None:
     servers.start(servers.start())
-    monkeypatch.setattr(applications, "PRIMARY_SILENCE_MAX", 2)
+    monkeypatch.setattr("hadoctor.collect.probe.replicas.PRIMARY_SILENCE_MAX", 2)
     servers[hung].process.send_signal(signal.SIGSTOP)
     assert "did not answer within 2 s" in servers.why_unfit(hung)["n2"]
     assert "not heard from" in until(lambda: servers.why_unfit(other), bool, 9)["n2"]

@@ -1,0 +1,368 @@
+"""Asks Redis, MySQL and PostgreSQL about their replication, which the CIB does not fully show."""
+
+from __future__ import annotations
+
+import fnmatch
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from hadoctor.collect.probe.applications import LocalCluster, local_cluster
+from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.query import field_value
+from hadoctor.collect.probe.tasks import (
+    RedisReplication,
+    read_log_file,
+    redis_replication,
+)
+from hadoctor.collect.probe.world import CommandResult, World, is_absent
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.events import shorten_and_mask
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.replication import (
+    POSTGRESQL_KINDS,
+    CopyState,
+    ReplicaReport,
+    ReplicaReports,
+    read_replications,
+    replication_kind,
+)
+from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.services import service_of
+
+_PATH = r"/[\w./+-]{1,250}"
+PRIMARY_SILENCE_MAX = 12
+"""Seconds without a message from a Redis primary after which its replica is unfit. An idle primary pings
+every 10 s by default. The link's status is not enough, as Redis reports a dead link as up for 60 s."""
+REPLICA_SILENCE_MAX = 2
+"""Seconds without a message from a Redis replica after which it is unfit. A replica reports to its primary
+every second."""
+CATCH_UP_SECONDS = 1.0
+"""Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
+
+
+REPLICATION_ERRORS = (
+    "unable to auth to master",
+    "master aborted replication",
+    "error reply to ping from master",
+    "unexpected reply to psync",
+    "error condition on socket for sync",
+    "timeout connecting to the master",
+    "could not receive data from wal stream",
+    "could not start wal streaming",
+    "could not connect to the primary server",
+    "database system identifier differs",
+    "is not a child of this server",
+    "forked off current database system",
+)
+"""Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
+RECENT_ERROR_SECONDS = 120
+_PROMOTABLE = rb'"promotable"|<master '
+"""Matches a CIB that may have a promotable resource."""
+_Verdict = tuple[CopyState, str]
+"""The state of a replica, with the reason as a clause for a message, such as "it follows no primary"."""
+_FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
+_MYSQL_CLIENTS = ("mariadb", "mysql")
+_MYSQL_OPTIONS = "--no-defaults --protocol=socket --connect-timeout=2 --vertical"
+_MYSQL_QUERY = "SHOW SLAVE STATUS"
+MYSQL_CONNECTIONS = "SELECT @@max_connections AS allowed; SHOW STATUS LIKE 'Threads_connected'"
+
+
+def replica_reports(world: World) -> ReplicaReports | Unknown:
+    local = local_cluster(world, _PROMOTABLE)
+    if not isinstance(local, LocalCluster):
+        return local or ReplicaReports()
+    # No failed query may make the whole fact unknown: a service that does not answer is recorded in its
+    # report, and a log only adds details.
+    for kind in Missing:
+        world = expecting(world, kind)
+    pacemaker, cluster, node = local
+    reports = ask_replicas(pacemaker, cluster, {node: world})
+    errors = (
+        _logged_error(world, pacemaker.resources[id_], copy.report)
+        for id_, replication in read_replications(cluster, pacemaker, None, reports).by_id.items()
+        for copy in replication.replicas
+        if copy.node == node
+        and copy.report.state is CopyState.BROKEN
+        and id_ in pacemaker.resources
+    )
+    return ReplicaReports(reports, tuple(filter(None, errors)), node)
+
+
+def _logged_error(world: World, resource: Resource, report: ReplicaReport) -> ReplicaReport | None:
+    """Returns the report with the line in which the service has lately explained its broken replication."""
+    since = int(world.now()) - RECENT_ERROR_SECONDS
+    # Each search text is mapped to the number of lines to read before a match.
+    search_texts = dict.fromkeys(REPLICATION_ERRORS, 0)
+    for path in recent_logs(world, service_of(resource).logs, since):
+        excerpt = world.on_node(read_log_file, path, 0, search_texts)
+        # One attempt to connect logs up to four such lines, so the last four are taken, the latest first.
+        records = () if isinstance(excerpt, Unknown) else excerpt.records[:-5:-1]
+        latest = [record for record in records if record.time >= records[0].time - 2]
+        for error in REPLICATION_ERRORS:
+            if line := next((entry.line for entry in latest if error in entry.line.lower()), ""):
+                return report._replace(source=path, line=shorten_and_mask(line))
+    return None
+
+
+def recent_logs(world: World, patterns: Iterable[str], since: float) -> Iterator[str]:
+    """Yields the files that match a pattern in their last component, and were written since a time."""
+    for pattern in patterns:
+        folder, name = posixpath.split(pattern)
+        names = world.names(folder) if folder.startswith("/") else ()
+        matches = [] if isinstance(names, Unknown) else fnmatch.filter(names, name)[-100:]
+        paths = [f"{folder}/{match}" for match in matches]
+        for path, state in zip(paths, world.stats(paths), strict=True):
+            if not isinstance(state, Unknown) and state.kind == "file" and state.modified >= since:
+                yield path
+
+
+def ask_replicas(
+    pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
+) -> tuple[ReplicaReport, ...]:
+    """Asks the services whose agents do not show the state of their replicas. `worlds` has the nodes that
+    can be queried."""
+    reports: list[ReplicaReport] = []
+    for resource in pacemaker.services:
+        kind = replication_kind(resource) if resource.promotable is not False else ""
+        replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES) if kind else []
+        if kind == "redis":
+            reports += (
+                ReplicaReport(resource.id, node, state, text, "redis-cli info replication", text)
+                for node, (state, text) in _check_redis_replicas(resource, cluster, worlds)
+            )
+        elif kind == "mysql":
+            reports += (
+                _ask_mysql(resource, node, worlds[node]) for node in worlds if node in replicas
+            )
+    return tuple(reports)
+
+
+def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
+    return [
+        node
+        for instance in cluster.resources
+        if without_instance_number(instance.id) == resource.id and instance.role.lower() in roles
+        for node in instance.nodes
+    ]
+
+
+def query_mysql(resource: Resource, world: World, query: str) -> CommandResult | None:
+    """Asks the server on its socket, where most installations let root in without a password. Returns None
+    if there is no socket or no client."""
+    sockets = (path for path in service_of(resource).socket if not is_absent(world, path))
+    path = next((path for path in sockets if re.fullmatch(_PATH, path)), "")
+    arguments = (*_MYSQL_OPTIONS.split(), f"--socket={path}", f"--execute={query}")
+    results = (world.run(client, *arguments) for client in _MYSQL_CLIENTS if path)
+    return next((result for result in results if not isinstance(result, Unknown)), None)
+
+
+def _ask_mysql(resource: Resource, node: str, world: World) -> ReplicaReport:
+    report = ReplicaReport(resource.id, node, source=_MYSQL_QUERY)
+    result = query_mysql(resource, world, _MYSQL_QUERY)
+    if result is None or not result.ok:
+        return report
+    stopped = [
+        thread
+        for thread in ("IO", "SQL")
+        if field_value(result.out, f"Slave_{thread}_Running") != "Yes"
+    ]
+    if not stopped:
+        return report._replace(state=CopyState.FOLLOWS)
+    # The text of an SQL error quotes the data, so only its number is kept.
+    error, number = (field_value(result.out, f"Last_{name}") for name in ("IO_Error", "SQL_Errno"))
+    line = error or (f"Last_SQL_Errno: {number}" if number.strip("0") else "")
+    text = f"its {stopped[0]} thread is not running" if result.out else "it follows no primary"
+    return report._replace(state=CopyState.BROKEN, text=text, line=shorten_and_mask(line) or text)
+
+
+def _check_redis_replicas(
+    resource: Resource, cluster: ClusterState, worlds: Mapping[str, World]
+) -> Iterator[tuple[str, _Verdict]]:
+    """Yields the node of each replica with its state."""
+    replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES)
+    primary_node = next(
+        (node for node in _nodes_in_role(cluster, resource, PROMOTED_ROLES) if node in worlds), ""
+    )
+    primary = _ask_redis(resource, worlds[primary_node]) if primary_node and replicas else None
+    if isinstance(primary, RedisReplication) and not primary.primary:
+        primary = Unknown("it does not run as a primary")
+    for node in replicas:
+        if node in worlds:
+            primary_status = primary if isinstance(primary, RedisReplication) else None
+            yield node, _check_on_replica(resource, worlds[node], primary_status)
+        elif primary is None:
+            yield node, _unknown("neither it nor its primary can be asked from here")
+        elif isinstance(primary, Unknown):
+            yield node, _unknown(f"Redis on {primary_node} cannot be asked ({primary.why})")
+        else:
+            yield node, _check_on_primary(node, worlds[primary_node], primary, replicas)
+
+
+def _unknown(why: str) -> _Verdict:
+    return CopyState.UNKNOWN, f"its data may be old: {why}"
+
+
+def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
+    folder = setting_text(resource.param("rundir")) or "/var/run/redis"
+    name = setting_text(resource.param("socket_name")) or "redis.sock"
+    return world.on_node(
+        redis_replication, f"{folder}/{name}", setting_text(resource.param("config"))
+    )
+
+
+def _check_on_replica(
+    resource: Resource, world: World, primary: RedisReplication | None
+) -> _Verdict:
+    """Returns the state of a replica according to its own status."""
+    replica = _ask_redis(resource, world)
+    if primary and not isinstance(replica, Unknown) and replica.offset < primary.offset:
+        world.pause(CATCH_UP_SECONDS)
+        replica = _ask_redis(resource, world)
+    if isinstance(replica, Unknown):
+        return _unknown(f"Redis cannot be asked ({replica.why})")
+    if replica.primary:
+        return CopyState.BROKEN, "it does not replicate (role:master)"
+    if replica.syncing:
+        text = "it is still copying the primary's data (master_sync_in_progress:1)"
+        return CopyState.CATCHING_UP, text
+    if not replica.linked:
+        return CopyState.BROKEN, "its link to the primary is down (master_link_status:down)"
+    if primary is None:
+        text = f"it has not heard from the primary for {replica.silence} s"
+        return (CopyState.BROKEN, text) if replica.silence > PRIMARY_SILENCE_MAX else _FOLLOWS
+    # `history` is Redis's replication ID, which a primary shares with its replicas.
+    if replica.history != primary.history:
+        text = "it replicates another server than the primary (master_replid differs)"
+        return CopyState.BROKEN, text
+    behind = primary.offset - replica.offset
+    text = f"it is {behind} bytes behind the primary"
+    return (CopyState.CATCHING_UP, text) if behind > 0 else _FOLLOWS
+
+
+def _check_on_primary(
+    node: str, world: World, primary: RedisReplication, replicas: list[str]
+) -> _Verdict:
+    """Returns the state of the replica on `node` according to the primary's status.
+
+    The replica is identified by the node's addresses, because the primary may also have replicas outside
+    the cluster."""
+    if primary.syncing and len(primary.online) < len(replicas):
+        return CopyState.CATCHING_UP, "the primary is still sending its data to a replica"
+    if not primary.online:
+        return CopyState.BROKEN, "the primary has no replica online"
+    addresses = world.resolve(node)
+    if isinstance(addresses, Unknown):
+        return _unknown(f"its address is unknown ({addresses.why})")
+    silences = [primary.online[address] for address in addresses if address in primary.online]
+    if not silences:
+        # It may connect from an address that its name does not have.
+        return _unknown(f"the primary has no replica online with an address of {node}")
+    silence = min(silences)
+    if silence <= REPLICA_SILENCE_MAX:
+        return _FOLLOWS
+    state = CopyState.BROKEN if silence > PRIMARY_SILENCE_MAX else CopyState.CATCHING_UP
+    return state, f"the primary has not heard from it for {silence} s"
+
+
+# Asks a PostgreSQL primary about its replicas. Its agent only does so at each monitor, and ignores their lag.
+
+_SENDERS_QUERY = (
+    "SELECT application_name, state, coalesce(flush_lsn - '0/0', 0),"
+    " pg_current_wal_flush_lsn() - '0/0' FROM pg_stat_replication"
+)
+_SENDER_ROW = re.compile(r"(?m)^(.*)\|(\w+)\|(\d{1,20})\|(\d{1,20})$")
+_PSQL = (
+    "setpriv --reuid={user} --regid={user} --clear-groups"
+    " psql -XAtw --host={folder} --port={port} --dbname=template1"
+)
+"""The agents log in the same way: on the socket, as the server's account. The client is the one in the
+search path, as root must not run a program that the CIB names."""
+_PSQL_VALUES = {"user": r"[a-z_][\w-]{0,31}", "folder": _PATH, "port": r"\d{1,5}"}
+
+
+def with_postgresql(known: ReplicaReports, world: World) -> ReplicaReports:
+    """Returns the reports with those of the PostgreSQL primaries on this node."""
+    world = optional(world)
+    local = local_cluster(world, _PROMOTABLE)
+    if not isinstance(local, LocalCluster):
+        return known
+    reports = (
+        report
+        for id_, replication in read_replications(local.cluster, local.pacemaker).by_id.items()
+        if replication.kind in POSTGRESQL_KINDS and replication.primaries == [local.node]
+        if (resource := local.pacemaker.resources.get(id_))
+        for report in _ask_postgresql(world, resource, [copy.node for copy in replication.replicas])
+    )
+    return known._replace(reports=(*known.reports, *reports))
+
+
+class _Sender(NamedTuple):
+    """A row of pg_stat_replication. Positions in the write-ahead log are in bytes."""
+
+    state: str
+    replica_position: int
+    primary_position: int
+
+
+def _ask_postgresql(
+    world: World, resource: Resource, replicas: list[str]
+) -> Iterator[ReplicaReport]:
+    """Yields a report for each replica, or nothing if the primary cannot be asked. A replica is current once
+    it has stored all that the primary had at the first query."""
+    senders = _read_senders(world, resource)
+    wanted = max((sender.primary_position for sender in (senders or {}).values()), default=0)
+    if senders and any(sender.replica_position < wanted for sender in senders.values()):
+        world.pause(CATCH_UP_SECONDS)
+        senders = _read_senders(world, resource)
+    if senders is None:
+        return
+    for node in replicas:
+        # Both agents require a replica to connect under the name of its node.
+        sender = senders.get(node.lower())
+        state, text = CopyState.CATCHING_UP, ""
+        if sender is None:
+            state, text = CopyState.BROKEN, "it is not connected to the primary"
+        elif sender.state != "streaming":
+            text = f"it is not streaming yet ({sender.state})"
+        elif sender.replica_position < wanted:
+            text = f"it is {wanted - sender.replica_position} bytes behind the primary"
+        else:
+            state = CopyState.FOLLOWS
+        yield ReplicaReport(resource.id, node, state, text, "pg_stat_replication", text)
+
+
+def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None:
+    """Returns the primary's connections to replicas by their names in lower case; None without an answer."""
+    service = service_of(resource)
+    user, port = next(iter(service.user), ""), next(iter(service.ports), "")
+    folders = (path for path in service.socket if not is_absent(world, f"{path}/.s.PGSQL.{port}"))
+    values = {"user": user, "folder": next(folders, ""), "port": port}
+    if not all(re.fullmatch(_PSQL_VALUES[name], value) for name, value in values.items()):
+        return None
+    result = world.run(*_PSQL.format(**values).split(), f"--command={_SENDERS_QUERY}")
+    if isinstance(result, Unknown) or not result.ok:
+        return None
+    rows = _SENDER_ROW.findall(result.out)
+    # An account without the right to see the statistics gets rows without a state.
+    if len(rows) != len(result.out.splitlines()):
+        return None
+    # A replica that has rebooted may still have its old connection. The one that is further ahead counts.
+    return {
+        name.lower(): _Sender(state, int(replica), int(primary))
+        for name, state, replica, primary in sorted(rows, key=lambda row: int(row[2]))
+    }
+
+
+PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
+READS = (
+    f"{_PSQL.format(**_PSQL_VALUES)} --command={re.escape(_SENDERS_QUERY)}",
+    *(
+        f"{client} {_MYSQL_OPTIONS} --socket={_PATH} --execute=({_MYSQL_QUERY}|{MYSQL_CONNECTIONS})"
+        for client in _MYSQL_CLIENTS
+    ),
+)
+"""The command lines that `gather` lets these probes run, as regular expressions."""
