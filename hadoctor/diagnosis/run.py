@@ -93,11 +93,14 @@ def diagnose(
         unexamined: unexamined._replace(error=host.why)
         for unexamined, host in zip(unreachable, snapshots.unreachable, strict=True)
     }
+    planned = planned_states(report.causes, snapshots)
+    stopped = (entry.node for entry in planned if entry.state == "stopped")
     report = report._replace(
         inputs=(*(explained.get(item, item) for item in report.inputs), *snapshots.unreadable),
         skipped=(*report.skipped, *_undecided_checks(report, members)),
         subjects=tuple(source for source in inputs if isinstance(source, Subject)),
-        planned=planned_states(report.causes, snapshots),
+        planned=planned,
+        health=report.health and report.health.with_stopped(stopped),
     )
     return Diagnosis(report, snapshots)
 

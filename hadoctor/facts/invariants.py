@@ -5,7 +5,7 @@ RUN417 report the broken ones, and the engine drops such a finding if another on
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, IntEnum
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
@@ -129,6 +129,20 @@ class Health(NamedTuple):
 
     def of_node(self, prefix: str) -> Health:
         return Health(tuple(item for item in self.observations if item.node.startswith(prefix)))
+
+    def with_stopped(self, names: Iterable[str]) -> Health:
+        """Returns the observations with the links to these nodes switched off instead of broken."""
+        stopped = {(node(name),) for name in names}
+        return Health(
+            tuple(
+                item._replace(status=Status.OFF, breach=None)
+                if item.invariant is Invariant.LINKS
+                and item.breach
+                and item.breach.about in stopped
+                else item
+                for item in self.observations
+            )
+        )
 
     def of_layer(self, layer: str) -> Observation | None:
         """Returns the worst observation for a layer, such as "quorum"; None if no invariant belongs to that

@@ -62,7 +62,7 @@ def wait_lines(report: Report, wait: Wait) -> Iterator[str]:
         # A stopped daemon hides several invariants for the same reason.
         yield from dict.fromkeys(f"  {unmet.text}" for unmet in wait.missing)
     else:
-        yield f"ready after {wait.seconds:.0f} s: healthy and idle, and no replica to wait for"
+        yield f"ready after {wait.seconds:.0f} s: healthy and idle, and no running replica is behind"
         yield from (f"  not checked: {text}" for text in wait.unchecked)
         if count := report.count(Severity.ERROR) + report.count(Severity.WARNING):
             yield f"  not waited for: {plural(count, 'finding')} (see -v)"
@@ -162,9 +162,18 @@ def _cluster_gauges(
     """Yields the name, the meaning and the samples of each gauge about a running cluster. An answer that may
     be unknown has two gauges, for yes and for no, and an unknown answer is 1 in neither."""
     if health := report.health:
-        from hadoctor.facts.invariants import Invariant, Status
+        from hadoctor.facts.invariants import Health, Invariant, Status
 
-        statuses = {_labels(invariant=item.name.lower()): health.status(item) for item in Invariant}
+        # A node that was stopped on purpose sees nothing, which says nothing against what the others see.
+        stopped = tuple(f":{item.node}" for item in report.planned if item.state == "stopped")
+        seen = Health(
+            tuple(
+                item
+                for item in health.observations
+                if item.status is not Status.NOT_SEEN or not item.node.endswith(stopped)
+            )
+        )
+        statuses = {_labels(invariant=item.name.lower()): seen.status(item) for item in Invariant}
         for name, meaning, wanted in (
             ("invariant_holds", "1 if the invariant of health was seen to hold.", Status.HOLDS),
             ("invariant_broken", "1 if the invariant was seen to be broken.", Status.BROKEN),

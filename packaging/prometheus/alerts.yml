@@ -19,11 +19,11 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is missing, and no orderly stop explains that"
 
-      # A stopped node is no member and has no links.
+      # A stopped node is no member.
       - alert: ClusterDegraded
         expr: >-
-          hadoctor_invariant_broken{invariant=~"fencing|stability"} == 1
-          or (hadoctor_invariant_broken{invariant=~"members|links"} == 1
+          hadoctor_invariant_broken{invariant=~"fencing|links|stability"} == 1
+          or (hadoctor_invariant_broken{invariant="members"} == 1
           unless ignoring (invariant, node, state) hadoctor_node_planned{state="stopped"})
         for: 10m
         labels: {severity: warning}

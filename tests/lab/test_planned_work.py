@@ -49,6 +49,7 @@ def assert_planned(texts: dict[str, str], state: str, began: float, ended: float
     since = samples(gauges)[f'node_planned_timestamp_seconds{{node="n2",state="{state}"}}']
     assert began - 2 <= since <= ended + 2
     assert_alerts(gauges)
+    assert samples(gauges)['invariant_broken{invariant="links"}'] == 0
     assert [(item["node"], item["state"]) for item in report["planned"]] == [("n2", state)]
     for name, text in texts.items():
         assert "answer on the network" not in text, name

@@ -7,7 +7,7 @@ tests:
       - &running {series: hadoctor_last_run_timestamp_seconds, values: 0+60x300}
       - &stopped {series: 'hadoctor_node_planned{instance="a",node="n3",state="stopped"}', values: 1x300}
       - &missing {series: 'hadoctor_node_missing{instance="a",node="n3"}', values: 1x300}
-      - &links {series: 'hadoctor_invariant_broken{instance="a",invariant="links"}', values: 1x300}
+      - &members {series: 'hadoctor_invariant_broken{instance="a",invariant="members"}', values: 1x300}
       - &outage {series: 'hadoctor_outage_on_node_loss{instance="a",node="n1"}', values: 1x300}
       - &incomplete {series: 'hadoctor_complete{instance="a"}', values: 0x300}
     promql_expr_test:
@@ -23,7 +23,7 @@ tests:
     input_series:
       - *running
       - *missing
-      - *links
+      - *members
       - *outage
       - *incomplete
       - {series: 'hadoctor_node_planned{instance="b",node="n3",state="stopped"}', values: 1x300}
