@@ -202,7 +202,7 @@ class _NodeInspector:
                 *_unit_needs(resource, settings[resource]),
                 *accounts[resource],
                 *map(self._judge_path, paths[resource]),
-                *self._mount_point(resource),
+                *self._occupied_path(resource),
                 *self._addresses(settings[resource]),
                 *self._ports(resource, settings[resource], bound),
             ]
@@ -361,20 +361,25 @@ class _NodeInspector:
             return need._replace(problem=problem, lines=(state.detail,), certain=path.certain)
         return need._replace(problem="is empty" if state.is_empty and "w" not in access else "")
 
-    def _mount_point(self, resource: Resource) -> Iterator[Need]:
-        """Yields a need if something else is in the place of a mount point. The agent creates a missing
-        one."""
-        path = posixpath.normpath(setting_text(resource.param("directory")))
-        is_mount = is_agent(resource, "ocf:heartbeat:Filesystem") and path.startswith("/")
-        if is_mount and resource.id not in self.running and not resource.param("options"):
-            others = [
-                folder for folder in self.hidden if folder != path or self.hidden.count(path) > 1
-            ]
-            (state,) = self._ask(isolation.inspect_paths, [(path, "")], others)
-            if state.kind in (isolation.FILE, isolation.OTHER):
-                yield Need(
-                    NeedKind.FILE, path, "the parameter directory", "is not a directory", True
-                )
+    def _occupied_path(self, resource: Resource) -> Iterator[Need]:
+        """Yields a need if something else is in the place of an agent's mount point or link."""
+        is_mount = is_agent(resource, "ocf:heartbeat:Filesystem") and not resource.param("options")
+        is_link = is_agent(resource, "ocf:heartbeat:symlink") and not resource.param(
+            "backup_suffix"
+        )
+        name = "link" if is_link else "directory"
+        path = posixpath.normpath(setting_text(resource.param(name)))
+        if not (is_mount or is_link) or not path.startswith("/") or resource.id in self.running:
+            return
+        others = [folder for folder in self.hidden if folder != path or self.hidden.count(path) > 1]
+        paths = [(path, ""), (setting_text(resource.param("target")), "")]
+        state, target = self._ask(isolation.inspect_paths, paths, others)
+        need = Need(NeedKind.FILE, path, f"the parameter {name}", certain=True)
+        exists = state.kind not in (isolation.MISSING, isolation.HIDDEN)
+        if exists and is_mount and state.kind != isolation.FOLDER:
+            yield need._replace(problem="is not a directory")
+        elif exists and is_link and state.real != target.real:
+            yield need._replace(problem="exists, but is not a link to the target")
 
     # Users, addresses and ports
 
