@@ -72,9 +72,7 @@ def settle(
         if not last.actions or not last.finished:
             break
         last = scheduler.run(last.cib, *options)
-        combined = last._replace(
-            actions=combined.actions + last.actions, fenced=combined.fenced | last.fenced
-        )
+        combined = combined.followed_by(last)
     return combined._replace(finished=last.finished and not last.actions)
 
 

@@ -59,6 +59,11 @@ class Transition(NamedTuple):
     finished: bool
     """False if actions wait for each other, so that some never run."""
 
+    def followed_by(self, later: Transition) -> Transition:
+        return later._replace(
+            actions=self.actions + later.actions, fenced=self.fenced | later.fenced
+        )
+
 
 def read_transition(output: bytes, cib: bytes, *, finished: bool) -> Transition:
     """Reads the XML output of a simulation whose resulting CIB is `cib`. Raises ValueError if it is
