@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import read_corosync_conf
+from hadoctor.collect.probe.files import pacemaker_variable
 from hadoctor.collect.probe.gather import Probe, optional
 from hadoctor.collect.probe.network import sockets
 from hadoctor.collect.probe.routes import IFUPDOWN_CONF, own_interfaces
@@ -97,6 +98,7 @@ def next_boot(world: World) -> NextBoot | Unknown:
         ),
         key if _is_newer(world, [key], started.get("corosync")) else "",
         tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
+        pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
     )
 
 

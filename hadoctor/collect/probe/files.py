@@ -130,14 +130,19 @@ def _has_custom_state_dir(world: World) -> bool:
 
 
 def remote_key_path(world: World) -> str:
-    """Returns the path of Pacemaker Remote's key. Pacemaker's settings file is read like a shell script, so
-    the last assignment counts."""
-    key_path = REMOTE_KEY
+    """Returns the path of Pacemaker Remote's key."""
+    return pacemaker_variable(world, "PCMK_authkey_location") or REMOTE_KEY
+
+
+def pacemaker_variable(world: World, name: str) -> str:
+    """Returns a value from Pacemaker's settings file, or an empty string. The file is read like a shell
+    script, so the last assignment counts."""
+    value = ""
     for path in settings_files("pacemaker"):
         for line in decode_lines(world.read(path, 65536)):
-            setting = re.match(r"\s*(?:export\s+)?PCMK_authkey_location=[\"']?([^\s\"'#]+)", line)
-            key_path = setting[1] if setting else key_path
-    return key_path
+            setting = re.match(rf"\s*(?:export\s+)?{name}=[\"']?([^\s\"'#]+)", line)
+            value = setting[1] if setting else value
+    return value
 
 
 def log_folders(world: World) -> list[str]:

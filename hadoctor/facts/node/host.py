@@ -418,3 +418,4 @@ class NextBoot(NamedTuple):
     """The path of the authkey, if it was written after corosync started."""
     edited_units: tuple[str, ...] = ()
     """The daemons with a drop-in that was written after they started."""
+    joins_on_standby: bool = False
