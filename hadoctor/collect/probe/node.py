@@ -161,13 +161,13 @@ def _host_name(world: World) -> str:
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
-# The further questions of `diagnose --wait`, which an ordinary diagnosis does not take the time for.
+# The further questions of `diagnose --wait` and `plan --stop`, for which an ordinary diagnosis takes no time.
 
 
 def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    """Returns the node with what its PostgreSQL primaries say about their replicas now. The cluster counts
+    """Returns the node with what its databases say about their replicas now. The cluster counts
     as `at_work` unless its controller says that it is idle."""
-    from hadoctor.collect.probe.replicas import with_postgresql
+    from hadoctor.collect.probe.replicas import with_planned_work
     from hadoctor.facts.node.replication import ReplicaReports
 
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
@@ -175,7 +175,7 @@ def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:
         return node
     probes = [Probe(ClusterState, "controller", partial(_with_controller, cluster))]
     if isinstance(replicas, ReplicaReports) and replicas.node:
-        probes.append(Probe(ReplicaReports, "PostgreSQL", partial(with_postgresql, replicas)))
+        probes.append(Probe(ReplicaReports, "replication", partial(with_planned_work, replicas)))
     watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
     return node._replace(facts={**node.facts, **gather(world, watched).facts})
 

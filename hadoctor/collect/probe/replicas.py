@@ -14,6 +14,7 @@ from hadoctor.collect.probe.query import field_value
 from hadoctor.collect.probe.tasks import (
     RedisReplication,
     read_log_file,
+    redis_min_replicas,
     redis_replication,
 )
 from hadoctor.collect.probe.world import CommandResult, World, is_absent
@@ -25,6 +26,7 @@ from hadoctor.facts.node.replication import (
     CopyState,
     ReplicaReport,
     ReplicaReports,
+    RequiredReplicas,
     read_replications,
     replication_kind,
 )
@@ -207,11 +209,14 @@ def _unknown(why: str) -> _Verdict:
 
 
 def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
+    return world.on_node(redis_replication, *_redis_paths(resource))
+
+
+def _redis_paths(resource: Resource) -> tuple[str, str]:
+    """Returns the socket and the configuration of a Redis resource."""
     folder = setting_text(resource.param("rundir")) or "/var/run/redis"
     name = setting_text(resource.param("socket_name")) or "redis.sock"
-    return world.on_node(
-        redis_replication, f"{folder}/{name}", setting_text(resource.param("config"))
-    )
+    return f"{folder}/{name}", setting_text(resource.param("config"))
 
 
 def _check_on_replica(
@@ -268,13 +273,17 @@ def _check_on_primary(
     return state, f"the primary has not heard from it for {silence} s"
 
 
-# Asks a PostgreSQL primary about its replicas. Its agent only does so at each monitor, and ignores their lag.
+# The further questions before planned work. The agents for PostgreSQL only look at the replicas at each
+# monitor, and ignore their lag. No agent shows whether writes need a replica.
 
 _SENDERS_QUERY = (
-    "SELECT application_name, state, coalesce(flush_lsn - '0/0', 0),"
+    "SELECT application_name, state, coalesce(least(flush_lsn, replay_lsn) - '0/0', 0),"
     " pg_current_wal_flush_lsn() - '0/0' FROM pg_stat_replication"
 )
 _SENDER_ROW = re.compile(r"(?m)^(.*)\|(\w+)\|(\d{1,20})\|(\d{1,20})$")
+_SYNCHRONOUS_QUERY = (
+    "SELECT current_setting('synchronous_commit'), current_setting('synchronous_standby_names')"
+)
 _PSQL = (
     "setpriv --reuid={user} --regid={user} --clear-groups"
     " psql -XAtw --host={folder} --port={port} --dbname=template1"
@@ -284,20 +293,64 @@ search path, as root must not run a program that the CIB names."""
 _PSQL_VALUES = {"user": r"[a-z_][\w-]{0,31}", "folder": _PATH, "port": r"\d{1,5}"}
 
 
-def with_postgresql(known: ReplicaReports, world: World) -> ReplicaReports:
-    """Returns the reports with those of the PostgreSQL primaries on this node."""
+def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
+    """Returns the reports with those of the PostgreSQL primaries on this node, and with the replicas that
+    the instances on it require."""
     world = optional(world)
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
         return known
-    reports = (
-        report
-        for id_, replication in read_replications(local.cluster, local.pacemaker).by_id.items()
-        if replication.kind in POSTGRESQL_KINDS and replication.primaries == [local.node]
-        if (resource := local.pacemaker.resources.get(id_))
-        for report in _ask_postgresql(world, resource, [copy.node for copy in replication.replicas])
+    reports, required = [*known.reports], list[RequiredReplicas]()
+    nodes = {node.name.lower() for node in local.cluster.nodes}
+    for id_, replication in read_replications(local.cluster, local.pacemaker).by_id.items():
+        resource = local.pacemaker.resources.get(id_)
+        replicas = [copy.node for copy in replication.replicas]
+        if resource is None or local.node not in (*replication.primaries, *replicas):
+            continue
+        if replication.kind == "redis":
+            required += _required_by_redis(world, resource, len(replicas))
+        elif replication.kind in POSTGRESQL_KINDS:
+            required += _required_by_postgresql(world, resource, nodes)
+            if replication.primaries == [local.node]:
+                reports += _ask_postgresql(world, resource, replicas)
+    return known._replace(reports=tuple(reports), required=tuple(required))
+
+
+def _required_by_redis(
+    world: World, resource: Resource, replicas: int
+) -> Iterator[RequiredReplicas]:
+    """Yields what an instance requires, if it answers. `replicas` is their number in the cluster."""
+    number = world.on_node(redis_min_replicas, *_redis_paths(resource))
+    if isinstance(number, int):
+        status = _ask_redis(resource, world) if number else None
+        online = tuple(status.online) if isinstance(status, RedisReplication) else ()
+        # Any replica counts for Redis, so only the number of those outside the cluster matters.
+        yield RequiredReplicas(
+            resource.id, number, "min-replicas-to-write", outside=online[replicas:]
+        )
+
+
+def _required_by_postgresql(
+    world: World, resource: Resource, nodes: set[str]
+) -> Iterator[RequiredReplicas]:
+    """Yields what an instance requires, if it answers. `nodes` has the cluster's nodes in lower case."""
+    if answer := _query_postgresql(world, resource, _SYNCHRONOUS_QUERY):
+        commit, _, standbys = answer.partition("|")
+        number, names = read_standby_names("" if commit in ("off", "local") else standbys)
+        senders = (_read_senders(world, resource) if number else None) or {}
+        streaming = {name for name, sender in senders.items() if sender.state == "streaming"}
+        outside = tuple(sorted(streaming - nodes))
+        yield RequiredReplicas(resource.id, number, "synchronous_standby_names", names, outside)
+
+
+def read_standby_names(value: str) -> tuple[int, tuple[str, ...]]:
+    """Returns the number and the names in a value of synchronous_standby_names, such as `ANY 2 (a, b, c)`."""
+    text = value.strip().lower()
+    counted = re.fullmatch(r"(?s)(?:(?:any|first)\s+)?(\d{1,9})\s*\((.*)\)", text)
+    names = re.findall(r'"[^"]*"|[^\s,"]+', counted[2] if counted else text)
+    return int(counted[1]) if counted else min(len(names), 1), tuple(
+        name.strip('"') for name in names
     )
-    return known._replace(reports=(*known.reports, *reports))
 
 
 class _Sender(NamedTuple):
@@ -312,7 +365,7 @@ def _ask_postgresql(
     world: World, resource: Resource, replicas: list[str]
 ) -> Iterator[ReplicaReport]:
     """Yields a report for each replica, or nothing if the primary cannot be asked. A replica is current once
-    it has stored all that the primary had at the first query."""
+    it has applied all that the primary had at the first query."""
     senders = _read_senders(world, resource)
     wanted = max((sender.primary_position for sender in (senders or {}).values()), default=0)
     if senders and any(sender.replica_position < wanted for sender in senders.values()):
@@ -335,20 +388,25 @@ def _ask_postgresql(
         yield ReplicaReport(resource.id, node, state, text, "pg_stat_replication", text)
 
 
-def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None:
-    """Returns the primary's connections to replicas by their names in lower case; None without an answer."""
+def _query_postgresql(world: World, resource: Resource, query: str) -> str | None:
     service = service_of(resource)
     user, port = next(iter(service.user), ""), next(iter(service.ports), "")
     folders = (path for path in service.socket if not is_absent(world, f"{path}/.s.PGSQL.{port}"))
     values = {"user": user, "folder": next(folders, ""), "port": port}
     if not all(re.fullmatch(_PSQL_VALUES[name], value) for name, value in values.items()):
         return None
-    result = world.run(*_PSQL.format(**values).split(), f"--command={_SENDERS_QUERY}")
-    if isinstance(result, Unknown) or not result.ok:
+    result = world.run(*_PSQL.format(**values).split(), f"--command={query}")
+    return None if isinstance(result, Unknown) or not result.ok else result.out
+
+
+def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None:
+    """Returns the primary's connections to replicas by their names in lower case; None without an answer."""
+    answer = _query_postgresql(world, resource, _SENDERS_QUERY)
+    if answer is None:
         return None
-    rows = _SENDER_ROW.findall(result.out)
+    rows = _SENDER_ROW.findall(answer)
     # An account without the right to see the statistics gets rows without a state.
-    if len(rows) != len(result.out.splitlines()):
+    if len(rows) != len(answer.splitlines()):
         return None
     # A replica that has rebooted may still have its old connection. The one that is further ahead counts.
     return {
@@ -359,7 +417,10 @@ def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None
 
 PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
 READS = (
-    f"{_PSQL.format(**_PSQL_VALUES)} --command={re.escape(_SENDERS_QUERY)}",
+    *(
+        f"{_PSQL.format(**_PSQL_VALUES)} --command={re.escape(query)}"
+        for query in (_SENDERS_QUERY, _SYNCHRONOUS_QUERY)
+    ),
     *(
         f"{client} {_MYSQL_OPTIONS} --socket={_PATH} --execute=({_MYSQL_QUERY}|{MYSQL_CONNECTIONS})"
         for client in _MYSQL_CLIENTS

@@ -310,6 +310,14 @@ def redis_replication(world: World, path: str, config: str) -> RedisReplication 
     return _parse_replication(reply) or Unknown(f"{path} gave no valid answer to INFO replication")
 
 
+def redis_min_replicas(world: World, path: str, config: str) -> int | None:
+    """Returns the value of min-replicas-to-write that is in effect; None without an answer."""
+    # All releases understand the old name.
+    reply = query_redis(world, path, config, b"CONFIG", b"GET", b"min-slaves-to-write")
+    value = None if isinstance(reply, Unknown) else re.search(rb"\n(\d{1,9})\r\n$", reply)
+    return int(value[1]) if value else None
+
+
 def query_redis(world: World, path: str, config: str, *command: bytes) -> bytes | Unknown:
     """Returns the reply to a command, after logging in if Redis asks for that."""
     state = world.stat(path)
@@ -346,7 +354,10 @@ def _send_redis_command(server: socket.socket, deadline: float, *words: bytes) -
             break
         reply += piece
         head, ended, body = reply.partition(b"\r\n")
-        # `$N` announces N bytes and a line end. Any other reply has a single line.
+        # `$N` announces N bytes and a line end. `*2` announces a name and a value in two lines each. Any
+        # other reply has a single line.
+        if head == b"*2" and body.count(b"\r\n") < 4:
+            continue
         size = re.fullmatch(rb"\$(\d{1,9})", head)
         if ended and (not size or len(body) >= int(size[1]) + 2):
             return reply
@@ -494,6 +505,7 @@ TASKS = (
     monotonic_origin,
     stored_cibs,
     redis_replication,
+    redis_min_replicas,
 )
 """The functions that the agent on a remote node may be asked to run, besides those in `service_tasks` and
 `isolation`."""

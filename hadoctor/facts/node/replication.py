@@ -68,6 +68,24 @@ class ReplicaReport(NamedTuple):
 
 
 @never_compared
+class RequiredReplicas(NamedTuple):
+    """The replicas without which an instance completes no write while it is the primary."""
+
+    resource: str
+    number: int = 0
+    setting: str = ""
+    """The name of the setting that requires them."""
+    names: tuple[str, ...] = ("*",)
+    """The names of the replicas that count, in lower case; `*` stands for all."""
+    outside: tuple[str, ...] = ()
+    """The connected replicas that do not belong to the cluster."""
+
+    def is_met_by(self, nodes: Collection[str]) -> bool:
+        replicas = (*(node.lower() for node in nodes), *self.outside)
+        return sum(name in self.names or "*" in self.names for name in replicas) >= self.number
+
+
+@never_compared
 class ReplicaReports(NamedTuple):
     """What the services on a node say about their replicas."""
 
@@ -78,6 +96,8 @@ class ReplicaReports(NamedTuple):
     """The node that was asked."""
     others: tuple[str, ...] = ()
     """The other nodes whose answers are included."""
+    required: tuple[RequiredReplicas, ...] = ()
+    """What the instances on this node require. They are only asked before planned work."""
 
     def combined(self, answers: Collection[ReplicaReports]) -> ReplicaReports:
         """Returns this answer with the best reports of all nodes. A replica knows more about itself than

@@ -17,7 +17,7 @@ import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.collect.probe import tasks
-from hadoctor.collect.probe.replicas import ask_replicas
+from hadoctor.collect.probe.replicas import ask_replicas, read_standby_names
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
@@ -132,6 +132,31 @@ def test_a_current_replica_is_fit(servers: Servers) -> None:
     for asked in (["n1"], ["n2"], ["n1", "n2"]):
         assert until(partial(servers.why_unfit, *asked), lambda unfit: not unfit, 5) == {}
     assert "neither it nor its primary" in servers.why_unfit()["n2"]
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("number", [0, 2])
+def test_the_replicas_that_redis_requires(servers: Servers, number: int) -> None:
+    server = servers.start()
+    server.command("config", "set", "min-replicas-to-write", str(number))
+    assert ("NOREPLICAS" in server.command("set", "key", "value")) == bool(number)
+    assert (
+        server.on_node(tasks.redis_min_replicas, "/NODE/redis.sock", "/NODE/redis.conf") == number
+    )
+
+
+@pytest.mark.parametrize(
+    ("value", "expected"),
+    [
+        ("\n", (0, ())),
+        ("*", (1, ("*",))),
+        ('N1, "db-2"', (1, ("n1", "db-2"))),
+        ("2 (a,b)", (2, ("a", "b"))),
+        ("ANY 2(a, b, c)", (2, ("a", "b", "c"))),
+    ],
+)
+def test_synchronous_standby_names(value, expected):
+    assert read_standby_names(value) == expected
 
 
 @pytest.mark.real
