@@ -121,3 +121,16 @@ class WrongHosts(NamedTuple):
     """The names whose entries are wrong or missing."""
     twice: bool = False
     """Whether the file maps a name to two addresses."""
+
+
+class DifferingSettings(NamedTuple):
+    """The configuration of some resources is not the same on all nodes."""
+
+    resources: tuple[str, ...]
+    groups: tuple[frozenset[str], ...]
+    """For each version, the names of the nodes that have it, in lower case."""
+
+    def separates(self, *nodes: str) -> bool:
+        """Returns whether these nodes have more than one version."""
+        names = {node.lower() for node in nodes}
+        return not any(names <= group for group in self.groups)

@@ -83,7 +83,7 @@ FAIL_ON_CHOICES = ("moves", "unsafe")
 COMMAND_NAME = "<command>"
 """What reports call a command that is given as the argument. Its text may have a password."""
 _COMMAND = re.compile(
-    r"\s*(?:(?:/usr)?/s?bin/)?(?:pcs|crm\w*|cibadmin|systemctl|reboot|shutdown|sudo|ssh) "
+    r"\s*(?:(?:/usr)?/s?bin/)?(?:pcs|crm\w*|cibadmin|systemctl|reboot|shutdown|sudo|ssh) |.*(?:&&|; )"
 )
 
 
@@ -359,7 +359,10 @@ class _Predictor:
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
         if change is None and not confs and is_command:
-            fail("the effect of this command on the cluster is unknown", Exit.INPUT)
+            fail(
+                "the effect of this command is unknown; to ask about a reboot, use --stop NODE",
+                Exit.INPUT,
+            )
         if change is None and not confs:
             why = next((entry.error for entry in inputs if isinstance(entry, Input)), "")
             fail(f"{name}: {why or 'it has no configuration that can be read'}", Exit.INPUT)

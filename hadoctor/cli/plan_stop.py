@@ -14,6 +14,7 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.options import Options
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.command import sh
+from hadoctor.defect import DifferingSettings
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
@@ -21,7 +22,7 @@ from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.subject import Subject
+from hadoctor.facts.subject import PEERS, Subject
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ForecastPart
@@ -160,13 +161,22 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     from hadoctor.cli.observe import Collector
 
     collector = Collector(options, on, against, account=not against, for_planned_work=True)
-    # A fault that the settings hide from reports would still take a service down.
+    selected, settings = dict(collector.rules.names(PEERS)), collector.settings
+    # A fault that the settings hide from reports would still take a service down. But only the user knows
+    # whether a difference between the nodes is intended.
     collector.rules, collector.settings = select_rules(), Settings()
     try:
-        return collector.poll(progress=True)
+        diagnosis = collector.poll(progress=True)
     except NoNodeAnswers as error:
         say_unreachable(error.unreachable)
         raise
+    findings = tuple(
+        reported
+        for reported in diagnosis.report.findings
+        if not isinstance(reported.finding.data, DifferingSettings)
+        or (reported.code in selected and not settings.ignores(reported))
+    )
+    return diagnosis._replace(report=diagnosis.report._replace(findings=findings))
 
 
 def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:

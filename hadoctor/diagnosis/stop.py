@@ -11,13 +11,19 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
+from hadoctor.defect import DifferingSettings
 from hadoctor.diagnosis.reboot import ExaminedNode, Reboot, conditions_of, predict_reboot
 from hadoctor.facts import Facts
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness, start_obstacles
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import SbdDisks
-from hadoctor.facts.node.replication import Replications, why_not_rejoining
+from hadoctor.facts.node.replication import (
+    POSTGRESQL_KINDS,
+    ReplicaReports,
+    Replications,
+    why_not_rejoining,
+)
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.facts.node.services import Services, Stack, unit_of
 from hadoctor.facts.node.shell import Shell
@@ -68,10 +74,14 @@ class ResourceChange(NamedTuple):
     unchecked: tuple[str, ...] = ()
     """The parts of the check that are impossible before the move."""
     replica_current: bool | None = None
+    differences: tuple[str, ...] = ()
+    """How its configuration on those nodes differs from the one that is known to work."""
 
     @property
     def can_take_over(self) -> bool | None:
-        return False if self.obstacles or not self.nodes else None if self.unknown else True
+        if self.obstacles or not self.nodes:
+            return False
+        return None if self.unknown or self.differences else True
 
 
 class StopCommand(NamedTuple):
@@ -141,11 +151,12 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
         return plan._replace(objections=(why,))
     if reasons := tuple(_why_unpredictable(cluster)):
         return plan._replace(unknown=reasons)
-    plan = _StopJudge(scheduler, cluster, tuple(nodes)).plan()
+    judge = _StopJudge(scheduler, cluster, tuple(nodes))
+    plan = judge.plan()
     if plan.answer > StopAnswer.MOVES:
         diagnose = sh("hadoctor diagnose {}", cluster.source)
         return plan._replace(next_command=diagnose if cluster.live else "")
-    before, after = _commands(plan, cluster)
+    before, after = _commands(plan, cluster, judge.staying[0])
     return plan._replace(stop_commands=tuple(before), return_commands=(*after, StopCommand(wait)))
 
 
@@ -168,9 +179,9 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
 
 
 def _commands(
-    plan: StopPlan, cluster: ExaminedCluster
+    plan: StopPlan, cluster: ExaminedCluster, peer: str
 ) -> tuple[list[StopCommand], list[StopCommand]]:
-    """Returns the commands that stop the nodes, and those that bring them back."""
+    """Returns the commands that stop the nodes, and those that bring them back. `peer` stays online."""
     shell, state = cluster.shell, cluster.state
     online = [node for node in state.nodes if node.name in plan.nodes and node.online]
     # A standby can be ended at once if a move fails. One that somebody else has set stays.
@@ -183,8 +194,6 @@ def _commands(
     before += (StopCommand(shell.stop_here, name) for name in plan.nodes)
     after = [StopCommand(shell.start_here, name) for name in plan.nodes]
     # On a node that has only just started, `crm node online` reports success but has no effect.
-    members = (node.name for node in state.nodes if node.type == "member" and node.online)
-    peer = next((name for name in members if name not in plan.nodes), "")
     return before, [*after, *(StopCommand(shell.online(name), peer) for name in emptied)]
 
 
@@ -210,7 +219,9 @@ class _StopJudge:
         self.votes = votes if isinstance(votes, QuorumState) else None
 
     def plan(self) -> StopPlan:
-        changes = tuple(filter(None, map(self._change, self.handover.before)))
+        changes = tuple(
+            map(self._check_writes, filter(None, map(self._change, self.handover.before)))
+        )
         reboots = tuple(map(self._reboot, self.leaving))
         fencing_lost = [*self._fencing_lost()]
         elections = [*self._elections()]
@@ -225,10 +236,15 @@ class _StopJudge:
         )
         unseen = [why for change in changes for why in change.unknown]
         unchecked = [why for change in changes for why in change.unchecked]
+        if names := self.handover.unpredicted_attributes:
+            unchecked.append(
+                f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
+            )
+        differences = [why for change in changes for why in change.differences]
         if self.cluster.live and self.votes is None:
             unseen.append("corosync could not be asked for the votes")
         # Files cannot show what a node has, so the answer for them rests on assumptions, and says so.
-        unknown = [*elections, *unseen * self.cluster.live]
+        unknown = [*elections, *differences, *unseen * self.cluster.live]
         return StopPlan(
             self.leaving,
             self.cluster.live,
@@ -311,6 +327,8 @@ class _StopJudge:
         if old.promoted and (promoted := _added(old.promoted, new.promoted)):
             return self._check_replicas(self._check_nodes(ResourceChange(id_, "promote", promoted)))
         if gained := _added(old.nodes, new.nodes):
+            if boolean(self._property("shutdown-lock")):
+                return ResourceChange(id_, "down")
             return self._check_nodes(ResourceChange(id_, "move", gained))
         if id_ in handover.restarted:
             return self._check_nodes(ResourceChange(id_, "restart", new.nodes))
@@ -318,7 +336,20 @@ class _StopJudge:
             return None
         # A clone goes on if one of its remaining instances works.
         faults = [[*self._faults(id_, name)] for name in new.nodes]
-        return ResourceChange(id_, "continue", new.nodes, tuple(faults[0] * all(faults)))
+        change = ResourceChange(id_, "continue", new.nodes, tuple(faults[0] * all(faults)))
+        # Its clients follow the addresses that move, and then reach another instance.
+        reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
+        compared = (*_added(new.nodes, old.nodes), *reached)
+        return change._replace(
+            differences=tuple(self._differences(id_, *compared) if reached else ())
+        )
+
+    def _gains_resources(self, name: str) -> bool:
+        return any(
+            name in _added(self.handover.before.get(id_, ActiveNodes()).nodes, place.nodes)
+            for id_, place in self.handover.after.items()
+            if not self.pacemaker.resources[id_].is_fencing
+        )
 
     def _check_nodes(self, change: ResourceChange) -> ResourceChange:
         """Returns a change with what keeps its nodes from running the resource."""
@@ -345,9 +376,28 @@ class _StopJudge:
                         obstacles.append(f"{name} cannot start '{id_}': {need.description}")
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
+        working = self.handover.before[id_].promoted or running
         return change._replace(
-            obstacles=tuple(obstacles), unknown=tuple(unknown), unchecked=tuple(unchecked)
+            obstacles=tuple(obstacles),
+            unknown=tuple(unknown),
+            unchecked=tuple(unchecked),
+            differences=tuple(self._differences(id_, *working, *change.nodes)),
         )
+
+    def _differences(self, id_: str, *names: str) -> Iterator[str]:
+        """Yields how the configuration of a resource differs between these nodes."""
+        for node in self.cluster.nodes.values():
+            for reported in node.findings:
+                data = reported.finding.data
+                if (
+                    isinstance(data, DifferingSettings)
+                    and id_ in data.resources
+                    and data.separates(*names)
+                ):
+                    yield (
+                        f"{reported.finding.message}; if that is intended, ignore {reported.code}"
+                        " in hadoctor.toml"
+                    )
 
     def _faults(self, id_: str, name: str) -> Iterator[str]:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping
@@ -379,6 +429,37 @@ class _StopJudge:
             return change._replace(unknown=(*change.unknown, question))
         return change._replace(unchecked=(*change.unchecked, f"{question}; its agent decides that"))
 
+    def _check_writes(self, change: ResourceChange) -> ResourceChange:
+        """Returns a change with an obstacle if its primary would have too few replicas to accept writes."""
+        id_, replication = change.resource, self.replications.get(change.resource)
+        place = self.handover.after.get(id_, ActiveNodes())
+        if not (
+            replication and replication.kind in (*POSTGRESQL_KINDS, "redis") and place.promoted
+        ):
+            return change
+        if self._agent_switches_mode(id_):
+            return change
+        primary = self._node(place.promoted[0])
+        reports = primary.fact(ReplicaReports)
+        required = next(
+            (item for item in (reports or ReplicaReports()).required if item.resource == id_), None
+        )
+        if required is None:
+            question = f"whether writes to '{id_}' on {primary.name} need a replica"
+            if reports is None:
+                return change._replace(
+                    unknown=(*change.unknown, f"{question}: {primary.why_unexamined}")
+                )
+            return change._replace(unchecked=(*change.unchecked, question))
+        if required.is_met_by({*replication.current} & ({*place.nodes} - {primary.name})):
+            return change
+        why = f"'{id_}' on {primary.name} would complete no writes: too few replicas for {required.setting}"
+        return change._replace(obstacles=(*change.obstacles, why))
+
+    def _agent_switches_mode(self, id_: str) -> bool:
+        """Returns whether the agent turns synchronous replication off when the last replica is gone."""
+        return setting_text(self.pacemaker.resources[id_].param("rep_mode")) == "sync"
+
     def _stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[str]:
         for name in (nodes or self.staying) if id_ in self.replications else ():
             if why := self.replications[id_].objection(name):
@@ -408,10 +489,10 @@ class _StopJudge:
             )
             why = f"{listed(paused)} is in maintenance" if paused else "unmanaged or blocked"
             yield f"the cluster would neither stop nor move {quoted(unmanaged)}: {why}"
-        moved = [change.resource for change in changes if change.action == "move"]
-        if moved and boolean(self._property("shutdown-lock")):
+        down = (change.resource for change in changes if change.action == "down")
+        if locked := [id_ for id_ in down if id_ not in self.handover.stopped]:
             yield (
-                f"shutdown-lock keeps {quoted(moved)} down until the node is back;"
+                f"shutdown-lock keeps {quoted(locked)} down until the node is back;"
                 " put the node on standby first"
             )
 
@@ -462,21 +543,35 @@ class _StopJudge:
         )
         peers = [self._node(other) for other in self.online if other != name]
         reboot = predict_reboot(self._node(name), peers, self.pacemaker)
-        return reboot._replace(obstacles=(*reboot.obstacles, *waiting))
+        # The instance of a clone starts there again, with files that it may not have read yet.
+        doubts = dict.fromkeys(
+            why
+            for id_, place in self.handover.before.items()
+            if name in place.nodes and place.nodes[1:]
+            for why in self._differences(id_, *place.nodes)
+        )
+        return reboot._replace(
+            obstacles=(*reboot.obstacles, *waiting), doubts=(*reboot.doubts, *doubts)
+        )
 
     def _notes(self, changes: Sequence[ResourceChange]) -> Iterator[str]:
         for name in _added(self.online, self.leaving):
             yield f"Pacemaker is already stopped on {name}"
         if self.votes and "WaitForAll" in self.votes.flags and len(self.staying) == 1:
             yield f"do not restart {self.staying[0]} meanwhile: it would wait for all nodes"
+        for node in self.members:
+            if node.name in self.leaving and node.standby:
+                command = self.cluster.shell.online(node.name)
+                yield f"{node.name} is already on standby; to end that: {command}"
+            elif node.online and (node.standby or node.maintenance):
+                state = "on standby" if node.standby else "in maintenance"
+                yield f"{node.name} is {state}, and takes no resources"
         for change in changes:
             replication = self.replications.get(change.resource)
             if replication and len({*replication.current} & {*self.staying}) == 1:
-                yield f"'{change.resource}' has no current replica meanwhile; synchronous writes may wait"
-            for name in change.nodes if change.action != "continue" else ():
-                for reported in self._findings_about(change.resource, name):
-                    if conditions_of(reported) & Condition.SERVICE_DIFFERS:
-                        yield str(reported)
+                yield f"'{change.resource}' has no current replica meanwhile"
+            if self._agent_switches_mode(change.resource):
+                yield f"writes to '{change.resource}' may wait until its agent's next monitor"
 
     def _assumptions(self) -> Iterator[str]:
         yield from self.cluster.situation.assumed

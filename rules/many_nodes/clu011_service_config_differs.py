@@ -16,7 +16,8 @@ That covers the files that a configuration includes, and a unit's drop-ins and e
 ## When to ignore it
 
 If the file must differ in more than the host's own names and addresses, as for nodes with different amounts of
-memory, or if the service reads another file.
+memory, or if the service reads another file. Until you ignore the finding in hadoctor.toml, `plan --stop` does not
+say yes to a move of that service.
 
 ## Bad
 
@@ -44,10 +45,11 @@ memory, or if the service reads another file.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
+from hadoctor.defect import DifferingSettings
 from hadoctor.facts.node.applications import (
     ComparedSetting,
     Readiness,
@@ -60,10 +62,10 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.phrase import listed, quoted
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
-from ._sides import group_by_value, group_locations, minority_nodes
+from ._sides import ValueGroup, group_by_value, group_locations, minority_nodes
 
 FIX = guided("copy the correct file to all nodes that can run the service")
 WHY = "after a failover the service runs with other settings, or not at all"
@@ -87,7 +89,7 @@ class _Line(NamedTuple):
         )
 
 
-@rule("CLU011", severity=Severity.WARNING, layer="resources", finds=Condition.SERVICE_DIFFERS)
+@rule("CLU011", severity=Severity.WARNING, layer="resources")
 def service_config_differs(peers: Peers) -> Findings:
     if peers.configuration is None:
         return
@@ -107,14 +109,14 @@ def service_config_differs(peers: Peers) -> Findings:
     }
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in digests}
     differing: dict[str, list[_Line]] = {}
-    examined: dict[str, list[Peer]] = {}
+    examined: dict[str, dict[Peer, ServiceSettings]] = {}
     for name, nodes in _settings_by_resource(peers, configuration):
         if len({service.unread for service in nodes.values()}) > 1:
             peer, service = max(nodes.items(), key=lambda item: len(item[1].unread))
             why = f"the settings of '{name}': {service.unread[0]} could not be read on {peer.name}"
             yield Unchecked(why, peer.evidence(service.unread[0]))
         else:
-            differing[name], examined[name] = _differing_lines(nodes), list(nodes)
+            differing[name], examined[name] = _differing_lines(nodes), nodes
     reported: set[str] = set()
     compared: set[tuple[frozenset[str], frozenset[Peer]]] = set()
     for resource in configuration.services:
@@ -146,6 +148,11 @@ def service_config_differs(peers: Peers) -> Findings:
             }
             at, notes = group_locations(groups, spans.__getitem__)
             lines = [line for line in differing.get(resource.id, ()) if line.path == path]
+            readers = (
+                service.id
+                for service in configuration.services
+                if {path, folder} & {*service_files(service)}
+            )
             yield Finding(
                 f"'{path}' {' and '.join(phrases)}",
                 at,
@@ -157,6 +164,7 @@ def service_config_differs(peers: Peers) -> Findings:
                 why=WHY,
                 fix=FIX,
                 about=minority_nodes(groups),
+                data=_difference(readers, groups),
             )
     for name, lines in differing.items():
         if remaining := [line for line in lines if line.path not in reported]:
@@ -221,7 +229,25 @@ def _without(
     return left
 
 
-def _settings_finding(resource: str, lines: list[_Line], peers: list[Peer]) -> Finding:
+def _difference(readers: Iterable[str], groups: tuple[ValueGroup, ...]) -> DifferingSettings:
+    names = (frozenset(name for peer in group.peers for name in peer.names) for group in groups)
+    return DifferingSettings(tuple(readers), tuple(names))
+
+
+def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, ...]:
+    def first_equal(peer: Peer) -> Peer:
+        return next(
+            other
+            for other in peers
+            if not _differing_lines({other: peers[other], peer: peers[peer]})
+        )
+
+    return group_by_value((peer, first_equal(peer)) for peer in peers)
+
+
+def _settings_finding(
+    resource: str, lines: list[_Line], peers: dict[Peer, ServiceSettings]
+) -> Finding:
     first, names = (
         lines[0],
         list({_key(line.setting): line.setting.name for line in lines}.values()),
@@ -241,4 +267,5 @@ def _settings_finding(resource: str, lines: list[_Line], peers: list[Peer]) -> F
             f"give all nodes the correct settings; to see the line, on {first.peer.name}: {show}"
         ),
         about=tuple(resources(resource)),
+        data=_difference([resource], _group_by_settings(peers)),
     )

@@ -87,6 +87,7 @@ class TestConfiguration:
         Path("corosync.conf").write_text(conf.replace("two_node: 1", ""))
         stop = plan("--stop n1 --against corosync.conf").document["stop"]
         assert (stop["answer"], stop["quorum"]) == ("unsafe", False)
+        assert {change["action"] for change in stop["resources"]} == {"down"}
 
     def test_a_file_wins_and_keeps_its_format(self, plan):
         Path("reboot").write_text("pcs node standby n2\n")
@@ -106,6 +107,7 @@ class TestConfiguration:
             ("--stop n3", 3, "the cluster has n1 and n2"),
             ("reboot", 3, "name the node"),
             ("'reboot -f'", 3, "unknown"),
+            ("'apt-get upgrade && reboot'", 3, "use --stop NODE"),
             ("missing.crm", 3, "no such file"),
         ],
     )
@@ -168,6 +170,24 @@ class TestSavedFacts:
     def test_a_doubt_about_the_reboot_is_in_the_first_line(self, saved, plan):
         saved(n1={"NextBoot": {"new_key": "/etc/corosync/authkey"}})
         assert "n1 may need help" in plan("--stop n1", "facts", "human").out.splitlines()[0]
+
+    @pytest.mark.parametrize(("ignored", "answer"), [("RUN", "unknown"), ("CLU011", "moves")])
+    def test_other_settings_on_the_target_need_the_users_word(self, saved, ignored, answer):
+        Path("hadoctor.toml").write_text(f'ignore = ["{ignored}"]\n')
+        assert saved(n2={"Readiness": {"settings": {"nginx": {}}}})["answer"] == answer
+
+    @pytest.mark.parametrize(
+        ("required", "answer"),
+        [
+            ({"number": 0}, "moves"),
+            ({"number": 1}, "unsafe"),
+            ({"number": 1, "outside": ["backup"]}, "moves"),
+            ({"number": 1, "names": ["n1"], "outside": ["backup"]}, "unsafe"),
+        ],
+    )
+    def test_the_new_primary_needs_its_synchronous_replicas(self, saved, required, answer):
+        reports = {"required": [{"resource": "pgsqld", **required}]}
+        assert saved(n2={"ReplicaReports": reports})["answer"] == answer
 
     def test_a_busy_cluster_has_no_answer(self, saved):
         assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"

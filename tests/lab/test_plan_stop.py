@@ -66,6 +66,33 @@ def reject_replica_between_monitors(cluster):
     assert not PAF.score(cluster, PAF.standby(cluster)).startswith("-")
 
 
+def synchronous(names):
+    def make(cluster):
+        for node in cluster.nodes:
+            PAF.as_postgres(node, f"ALTER SYSTEM SET synchronous_standby_names='{names}'", RELOAD)
+
+    return make
+
+
+def lock_clients_out_of_replica(cluster):
+    PAF.standby(cluster).run("sed", "-i", "/^host app/d", PAF.hba, check=True)
+    PAF.as_postgres(PAF.standby(cluster), RELOAD)
+
+
+def redis_needs_replica(cluster):
+    assert REDIS.ask(cluster, "CONFIG SET min-replicas-to-write 1").code == 0
+
+
+RELOAD = "SELECT pg_reload_conf()"
+FLAG = (
+    "crm configure primitive flag ocf:pacemaker:attribute params name=live;"
+    " crm configure modgroup web add flag; crm configure primitive batch ocf:pacemaker:Dummy;"
+    " crm configure location by-flag batch rule -inf:"
+)
+OCCUPIED_LINK = (
+    "crm configure primitive link symlink params link=/etc/shop target=/etc/hosts;"
+    " crm configure modgroup web add link; crm_resource --wait; ssh $STANDBY touch /etc/shop"
+)
 DOWN = "ssh $THIRD systemctl stop pacemaker"
 BAN = "crm_resource --ban -r web -N $STANDBY"
 NO_SERVER = "iptables -I OUTPUT -p tcp --dport 5403 -j REJECT; systemctl restart corosync-qdevice"
@@ -156,6 +183,16 @@ STATES = (
         comes_back=True,
         says="not in effect",
     ),
+    State("follows-attribute", TWO, "moves", f"{FLAG} not_defined live or live ne 1"),
+    State("avoids-attribute", TWO, "unsafe", f"{FLAG} live eq 1", says="by-flag"),
+    State("occupied-link", TWO, "unsafe", OCCUPIED_LINK, says="not a link"),
+    State(
+        "joins-on-standby",
+        TWO,
+        "moves",
+        "echo PCMK_node_start_state=standby >> /etc/default/pacemaker",
+        comes_back=False,
+    ),
     State("quorum-device", DEVICE, "moves", comes_back=True),
     State(
         "quorum-device-lost",
@@ -191,6 +228,34 @@ STATES = (
         "unsafe",
         reject_replica_between_monitors,
         says="not connected",
+    ),
+    State("paf-other-hba", options(PAF), "unknown", lock_clients_out_of_replica, says="pg_hba"),
+    State("paf-asynchronous-replica", options(PAF), "yes", stop="STANDBY"),
+    State(
+        "paf-synchronous-replica",
+        options(PAF),
+        "unsafe",
+        synchronous("*"),
+        "STANDBY",
+        says="no writes",
+    ),
+    State(
+        "paf-synchronous-primary", options(PAF), "unsafe", synchronous("n1,n2"), says="no writes"
+    ),
+    State(
+        "paf-synchronous-spare",
+        {**options(PAF), "nodes": 3},
+        "yes",
+        synchronous("ANY 1 (n1,n2,n3)"),
+        "THIRD",
+    ),
+    State(
+        "redis-needs-replica",
+        options(REDIS),
+        "unsafe",
+        redis_needs_replica,
+        "STANDBY",
+        says="no writes",
     ),
     State("pgsql", options(PGSQL), "moves", comes_back=False, says="PGSQL.lock"),
 )
@@ -277,6 +342,8 @@ def harms(cluster: Cluster, witness: Node) -> Iterator[str]:
             yield f"{service.name} does not answer"
         elif isinstance(service, Database) and "last" not in service.read(cluster):
             yield "a write is lost"
+        elif isinstance(service, Database) and not service.write(cluster, f"at{time.time_ns()}"):
+            yield "a write fails"
     # crm_mon shows a node on which only corosync runs as online and pending.
     members = status.iterfind("nodes/node[@online='true'][@pending='false']")
     online = [node.attrib["name"] for node in members]
@@ -319,14 +386,21 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
         done = witness.hadoctor("plan", *stops, "--all", "--format=json", "--fail-on=unsafe")
         print(*done.out.split(), done.err)
         said = json.loads(done.out)["stop"]
-        assert (said["answer"], done.code) == (state.answer, int(state.answer == "unsafe"))
+        assert (said["answer"], done.code) == (
+            state.answer,
+            {"unsafe": 1, "unknown": 3}.get(state.answer, 0),
+        )
         assert state.says in done.out
 
         shut_down(leaving, witness)
         assert until(lambda: is_quorate(witness) == said["quorum"], bool)
         wait_idle(witness)
-        if state.answer == "unsafe":
-            assert until(lambda: list(harms(cluster, witness)), bool)
+        if state.answer in ("unsafe", "unknown"):
+            down = {
+                change["resource"] for change in said["resources"] if change["action"] == "down"
+            }
+            assert until(lambda: down.isdisjoint(placement(witness)), bool)
+            assert down or until(lambda: list(harms(cluster, witness)), bool)
             return
         moved = {
             change["resource"]: set(change["nodes"])

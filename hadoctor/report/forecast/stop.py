@@ -103,6 +103,9 @@ def _headline(plan: StopPlan) -> str:
         return f"cannot tell whether {nodes} may be stopped"
     text = "yes, with these moves" if plan.answer is StopAnswer.MOVES else "yes"
     text += f": {nodes} may be stopped" + ("" if plan.live else ", as far as the input shows")
+    unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
+    if unseen:
+        text += f" ({listed(sorted(unseen))} not examined)"
     stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
     if stuck:
         return f"{text}; but {listed(stuck)} will need help after a reboot"
@@ -159,7 +162,9 @@ def _resource_rows(changes: Sequence[ResourceChange], most: int) -> Iterator[Row
 
 def _evidence(change: ResourceChange) -> str:
     if change.obstacles:
-        return ", which cannot take over"
+        return ", but would not work" if change.action == "continue" else ", which cannot take over"
+    if change.differences:
+        return ", which has other settings"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
     if change.unknown:
