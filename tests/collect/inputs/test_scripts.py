@@ -48,6 +48,11 @@ def test_the_command_is_found(text):
     assert read(text) == [A]
 
 
+@pytest.mark.parametrize("misspelt", ["pcs constrant order a then b", "pcs resorce group add g a"])
+def test_a_misspelt_first_word_is_no_prose(misspelt):
+    assert read(f"{A}\n{misspelt}\n") == [f"{A}\n{misspelt}"]
+
+
 @pytest.mark.parametrize(
     ("text", "rest"),
     [

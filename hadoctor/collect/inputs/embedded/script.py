@@ -63,6 +63,8 @@ _MEANT_AS_TYPED = (
 )
 """The parts of a line of a script in which typographic characters may be intended, and so are not replaced: a
 comment, a quoted text that is not a command for another shell, and free text or a secret without quotes."""
+_PCS_VERB = r"\S+ (?:create|set|setup|order|colocation|location|clone|meta|(?:group|level) add) "
+"""Matches a pcs command by its second word, even if the first one is misspelt."""
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
@@ -349,8 +351,8 @@ class _PartCollector:
         )
         if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
             return
-        # Other lines are prose, unless they look like `pcs resorce create`.
-        if not _PCS_TOPIC.match(words) and not re.match(r"\S+ (?:create|set|setup) ", words):
+        # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
+        if not _PCS_TOPIC.match(words) and not re.match(_PCS_VERB, words):
             return
         if (part := self.programs[PCS].place(call, words)) is not None:
             changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
