@@ -84,7 +84,7 @@ def address_after_service(pacemaker: Pacemaker) -> Findings:
         server = sap or next(
             (member for member in earlier if _agent_type(member) in SERVER_AGENTS), None
         )
-        if server is not None:
+        if server is not None and is_ordered_before(pacemaker, server, first_address):
             yield _late_address_finding(server, first_address, certain=server is sap)
 
 
