@@ -9,7 +9,7 @@ move, and a node may be fenced. A network that loses packets and a host that is 
 
 ## When to ignore it
 
-When the cause is known and gone.
+When the cause is known and gone. Ten minutes after the last message, this is only an info finding.
 
 ## Bad
 
@@ -31,7 +31,10 @@ When the cause is known and gone.
 * the messages of corosync, libknet and sbd
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.links import MIN_FLAPS
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -46,7 +49,7 @@ from . import log_findings
     shows=Condition.PACKETS_LOST,
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
-def packets_lost_logged(log: Log) -> Findings:
+def packets_lost_logged(log: Log, running: RunningMap | Unknown) -> Findings:
     yield from log_findings(
         log,
         "no-ring",
@@ -55,7 +58,18 @@ def packets_lost_logged(log: Log) -> Findings:
         "node-lost",
         "retransmits",
         "failed-to-receive",
-        "link-flaps",
+        *(() if _restarts_explain_downs(log, running) else ("link-flaps",)),
         "mtu",
         "sbd-late",
     )
+
+
+def _restarts_explain_downs(log: Log, running: RunningMap | Unknown) -> bool:
+    """Returns whether the links only went down because their nodes left, as they do for each reboot."""
+    if log.pasted or not log.downs or isinstance(running, Unknown):
+        return False
+    # The first join of a node follows no departure.
+    departures = {
+        member.nodeid: member.joins - (member.status == "joined") for member in running.members
+    }
+    return all(down.times - departures.get(down.nodeid, 0) < MIN_FLAPS for down in log.downs)
