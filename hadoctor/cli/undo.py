@@ -151,14 +151,15 @@ def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoIte
 
 
 def choose_item(
-    items: Sequence[UndoItem], identity: str | None, how_to_list: str
+    items: Sequence[UndoItem], identity: str | None, how_to_list: str, *, is_local: bool
 ) -> tuple[UndoItem, bool]:
     """Returns the item to undo, and whether newer ones were skipped because they cannot be undone. `items`
     are sorted oldest first. Ends the program if there is none."""
     if identity is None:
         candidates = [item for item in items if item.in_effect]
         if not candidates:
-            fail("there is no repair to undo", Exit.USAGE)
+            elsewhere = " on this node; for all nodes, add --all" if is_local else ""
+            fail(f"there is no repair to undo{elsewhere}", Exit.USAGE)
     else:
         candidates = [item for item in items if identity in (item.name, item.identity)]
         if not candidates:
@@ -294,7 +295,10 @@ class _UndoRun:
             why = f"the latest repair may be on {listed(missing)}, so name one: {how_to_list}"
             raise RefusedError(why)
         item, skipped = choose_item(
-            _sorted_items(journals, runs_by_id.values()), identity, how_to_list
+            _sorted_items(journals, runs_by_id.values()),
+            identity,
+            how_to_list,
+            is_local=not self._options,
         )
         # Repairs and rollouts use the same word for this state.
         if item.state == RunState.UNDONE.value:
