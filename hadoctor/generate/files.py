@@ -546,10 +546,10 @@ def _run_scripts(cluster: Description, option: str = "") -> Lines:
     return _commands("On each node, its own line", *commands)
 
 
-def _wait_for_nodes(cluster: Description) -> str:
-    """Returns a command that waits until all nodes have joined Pacemaker, for five minutes at most."""
+def _wait_for_nodes(count: int) -> str:
+    """Returns a command that waits until Pacemaker has this many members, for five minutes at most."""
     joined = '$(cibadmin -Q -o status | grep -c "node_state.* join=.member")'
-    return f"timeout 300 sh -c 'until [ {joined} = {len(cluster.nodes)} ]; do sleep 1; done'"
+    return f"timeout 300 sh -c 'until [ {joined} = {count} ]; do sleep 1; done'"
 
 
 def _node_folder(cluster: Description) -> str:
@@ -605,7 +605,7 @@ def _install_step(cluster: Description) -> Lines:
     links = f"{cluster.links} {'ring' if cluster.corosync_2 else 'link'}{'s' * (cluster.links > 1)}"
     yield from _commands(
         f"On {cluster.nodes[0].name}",
-        _wait_for_nodes(cluster),
+        _wait_for_nodes(len(cluster.nodes)),
         f"corosync-quorumtool -s  # Nodes: {len(cluster.nodes)}, Quorate: Yes",
         f"corosync-cfgtool -s  # {links}, active with no faults"
         if cluster.corosync_2
@@ -680,7 +680,9 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
             NATIVE_TOOLS.standby(last),
             _WAIT_UNTIL_IDLE,
             sh("stonith_admin --reboot {}", last),
-            _wait_for_nodes(cluster),
+            # The status can show the node as a member for some seconds after its fencing.
+            f"{_wait_for_nodes(len(cluster.nodes) - 1)}  # until it is gone",
+            f"{_wait_for_nodes(len(cluster.nodes))}  # until it is back",
             NATIVE_TOOLS.online(last),
         )
         yield "Check: the right machine reboots, and comes back online. Repeat this for each node."
