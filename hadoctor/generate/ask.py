@@ -304,7 +304,7 @@ def _ask_nodes(questions: Questions, host: HostDefaults, known: Mapping[str, str
         return values.problems[0].message if values.problems else ""
 
     first = host.name if NODE_NAME.fits(host.name) and host.addresses else "node1=10.0.0.1"
-    question = f"All nodes, with an address for each link, e.g. {first} other=10.0.0.2"
+    question = f"All nodes, e.g. {first} other=10.0.0.2 (two links: 10.0.0.2,10.1.0.2)"
     return _parse_nodes(questions.ask_until_valid("nodes", question, check), host, known)
 
 
