@@ -33,6 +33,7 @@ If the next monitor is only seconds away. To work on a service by hand, put its 
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
@@ -53,7 +54,10 @@ from hadoctor.thing import resources
     shows=Condition.RESOURCE_FAULTY,
 )
 def service_down(
-    running: RunningServices, cluster: ClusterState, pacemaker: Pacemaker | Unknown
+    running: RunningServices,
+    cluster: ClusterState,
+    pacemaker: Pacemaker | Unknown,
+    readiness: Readiness | Unknown,
 ) -> Findings:
     # While Pacemaker is starting or stopping resources (`at_work`), the processes and the status may show
     # different moments, so they are not compared.
@@ -75,18 +79,23 @@ def service_down(
             why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
             if is_unwatched
             else "clients get no answer until the next monitor notices it",
-            fix=guided(_advice(service)),
+            fix=guided(_advice(service, readiness)),
             about=resources(name),
         )
 
 
-def _advice(service: RunningService) -> str:
+def _advice(service: RunningService, readiness: Readiness | Unknown) -> str:
     if service.frozen:
         return "find out who suspended it, and continue its processes with the signal CONT"
     if service.replicates:
         # A refresh would make the cluster forget which instance was the primary.
         return "let the next monitor recover it, and do not start it by hand"
     refresh = sh("crm_resource --refresh --resource={}", service.resource)
+    needs = () if isinstance(readiness, Unknown) else readiness.needs.get(service.resource, ())
+    if any(need.problem and need.certain for need in needs):
+        return (
+            f"first correct what keeps it from starting; then let the cluster recover it: {refresh}"
+        )
     return f"let the cluster check and recover it now: {refresh}"
 
 
