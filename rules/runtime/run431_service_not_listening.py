@@ -7,7 +7,8 @@ A service runs, but does not listen where its clients connect.
 Most monitors look at the process, or ask on localhost. They succeed although the service has no socket, or is bound to
 the node's own address instead of the floating IP.
 
-A service that listens only on loopback or on a unix socket is reported as info, as a proxy may forward to it.
+A service that listens only on loopback is reported as info if another program listens on the floating IP, as that
+may be its proxy.
 
 ## When to ignore it
 
@@ -35,7 +36,7 @@ If a program outside the cluster, or a NAT rule, forwards from the floating IP t
 """
 
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import RunningService, RunningServices
+from hadoctor.facts.node.firewall import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
@@ -45,6 +46,9 @@ from hadoctor.thing import resources
 
 START_SECONDS = 20.0
 """A service may take this long to open its sockets."""
+HOST_PORTS = frozenset((22, 111, 2224, 3121, 5355, 5403, 7630, 9100))
+"""The ports of programs that are no proxies: sshd, rpcbind, pcsd, Pacemaker Remote, systemd-resolved, qnetd,
+Hawk and Prometheus's node exporter."""
 
 
 @rule(
@@ -83,7 +87,7 @@ def service_not_listening(running: RunningServices, cluster: ClusterState) -> Fi
         elif service.addresses and not any(
             _answers(other, service.addresses) for other in services
         ):
-            yield from _bound_elsewhere(service)
+            yield from _bound_elsewhere(service, running)
 
 
 def _answers(service: RunningService, addresses: tuple[str, ...]) -> bool:
@@ -94,7 +98,16 @@ def _answers(service: RunningService, addresses: tuple[str, ...]) -> bool:
     return any(ports) or (service.is_down and not set(addresses).isdisjoint(service.addresses))
 
 
-def _bound_elsewhere(service: RunningService) -> Findings:
+def _may_have_proxy(service: RunningService, running: RunningServices) -> bool:
+    if running.all_listeners is None or not service.is_server:
+        return True
+    host = RunningService("", listeners=running.all_listeners)
+    ports = {port for address in service.addresses for port in host.ports_at(address)}
+    own = {listener.port for listener in service.listeners}
+    return bool(ports & {*WEB_PORTS, *own} if service.is_front_end else ports - HOST_PORTS)
+
+
+def _bound_elsewhere(service: RunningService, running: RunningServices) -> Findings:
     bound = [listener for listener in service.listeners if listener.protocol == "tcp"]
     literals = [parse(listener.address.removeprefix("::ffff:")) for listener in bound]
     is_local = all(isinstance(literal, Literal) and literal.loopback for literal in literals)
@@ -108,6 +121,8 @@ def _bound_elsewhere(service: RunningService) -> Findings:
             fix=guided(
                 "in the configuration of the service, bind the floating IP or all addresses"
             ),
-            severity=Severity.INFO if is_local else Severity.WARNING,
+            severity=Severity.INFO
+            if is_local and _may_have_proxy(service, running)
+            else Severity.WARNING,
             about=resources(service.resource),
         )

@@ -119,7 +119,8 @@ def _inspect(
         )
         for entry, unit in zip(entries, units, strict=True)
     ]
-    processes = world.on_node(service_processes, questions)
+    # The last question is for all sockets of the host.
+    processes = world.on_node(service_processes, [*questions, ("", (), None)])
     if isinstance(processes, Unknown):
         return processes
     services = []
@@ -145,7 +146,7 @@ def _inspect(
         elif not service.frozen and service.age >= SETTLE_SECONDS:
             service = _with_refusal(without_gaps(world), service, resource, entry)
         services.append(service)
-    return RunningServices(tuple(services))
+    return RunningServices(tuple(services), processes[-1].listeners)
 
 
 def _has_usual_program(entry: ServiceEntry) -> bool:

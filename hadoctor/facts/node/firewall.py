@@ -339,6 +339,8 @@ class RunningServices(NamedTuple):
     The list is empty while the cluster is busy."""
 
     services: tuple[RunningService, ...] = ()
+    all_listeners: tuple[Listener, ...] | None = None
+    """The sockets of all programs on the node; None if they are not known."""
 
     def closed_ports(
         self, rules: RuleSet, interfaces: Interfaces, peers: Collection[Literal]
