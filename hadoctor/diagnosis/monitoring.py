@@ -1,7 +1,8 @@
 """What scripts and monitoring ask of a diagnosis: whether the cluster is ready for the next step of planned
 work, and whether it would survive the loss of each node.
 
-Both answers come from the facts and the invariants, so no finding and no choice of rules changes them."""
+Both answers come from the facts and the invariants. The only findings that count are those about a service
+that clients cannot use, which Pacemaker's status does not show."""
 
 from __future__ import annotations
 
@@ -10,10 +11,12 @@ from math import ceil
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.engine import Unmet
+from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts
 from hadoctor.facts.invariants import Health, Invariant, Status
 from hadoctor.facts.node.applications import Failover, Readiness, Takeovers
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import RunningServices
 from hadoctor.facts.node.gaps import IN_TRANSITION
 from hadoctor.facts.node.replication import (
     POSTGRESQL_KINDS,
@@ -25,10 +28,12 @@ from hadoctor.facts.node.replication import (
     read_replications,
 )
 from hadoctor.facts.node.running import QuorumState
+from hadoctor.finding import Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
 from hadoctor.phrase import listed
+from hadoctor.rule import When
 from hadoctor.thing import node as node_thing
 
 if TYPE_CHECKING:
@@ -71,6 +76,7 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
     but the next run of a monitor."""
     snapshots = diagnosis.snapshots
     unmet = [*map(unreachable_node, snapshots.unreachable), *_unmet_invariants(diagnosis)]
+    unmet += _unusable_services(diagnosis)
     states = (member.facts.get(ClusterState) for member in snapshots.members)
     if any(isinstance(state, ClusterState) and state.at_work for state in states):
         unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
@@ -99,6 +105,14 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     for unmet, nodes in observers.items():
         where = f"on {listed(nodes)}: " if len(nodes) < len(names) else ""
         yield unmet._replace(text=where + unmet.text)
+
+
+def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
+    for reported in diagnosis.report.findings:
+        rule = rule_of(reported.code)
+        is_measured = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
+        if is_measured and reported.severity > Severity.INFO:
+            yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
 
 
 def _unmonitored(state: ClusterState) -> Iterator[Unmet]:

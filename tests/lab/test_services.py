@@ -180,3 +180,14 @@ def test_a_typo_that_gets_a_node_fenced(lab: Lab) -> None:
         assert PAF.answers(cluster)
         found = problems(primary)
         assert 'unrecognized configuration parameter "work_men"' in texts(found[:1]), found
+
+
+@only_with_all
+def test_a_web_server_that_listens_only_on_loopback(lab: Lab) -> None:
+    with lab.cluster(**options(APACHE)) as cluster:
+        for node in cluster.nodes:
+            node.write("/etc/apache2/ports.conf", f"Listen 127.0.0.1:{APACHE.port}\n")
+        node.run("crm_resource", "--restart", "-r", APACHE.resource, timeout=LIMIT, check=True)
+        assert not APACHE.answers(cluster)
+        assert problems(node)[0]["code"] == "RUN431"
+        assert node.hadoctor("diagnose", "--all", "--wait=0").code == 1

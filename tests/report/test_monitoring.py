@@ -20,8 +20,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.cluster import Attribute, ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
+from hadoctor.facts.node.firewall import RunningService, RunningServices
 from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
 from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.traffic import Listener
 from hadoctor.report import FORMATS
 from hadoctor.report.monitoring import render_prometheus
 from tests.diagnosis.recorded import alone
@@ -86,6 +88,15 @@ def wait(monkeypatch, capsys):
 
 def test_it_returns_as_soon_as_the_primary_confirms_the_replicas(wait):
     assert wait(BOOTING, BOOTING, diagnosis(answered())) == (0, 4, [])
+
+
+@pytest.mark.parametrize(("other_port", "missing"), [(22, ["resources"]), (443, [])])
+def test_a_web_server_on_loopback_is_only_ready_behind_a_proxy(wait, other_port, missing):
+    own, other = Listener("tcp", "127.0.0.1", 8080), Listener("tcp", "0.0.0.0", other_port)
+    web = RunningService(
+        "web", processes=1, is_server=True, listeners=(own,), addresses=("10.10.0.100",)
+    )
+    assert wait(diagnosis(answered(), RunningServices((web,), (own, other))))[2] == missing
 
 
 def test_a_score_counts_only_after_a_whole_monitor_interval(wait):
