@@ -109,8 +109,8 @@ def test_devices_and_mounts_at_boot() -> None:
 
 def test_files_that_are_newer_than_the_daemon() -> None:
     files = {"/etc/corosync/authkey": "key", f"{UNIT}/corosync.service.d/a.conf": ""}
-    assert booting(files, started=900)[-2:] == ("/etc/corosync/authkey", ("corosync",))
-    assert booting(files, started=1100)[-2:] == ("", ())
+    assert booting(files, started=900)[3:5] == ("/etc/corosync/authkey", ("corosync",))
+    assert booting(files, started=1100)[3:5] == ("", ())
 
 
 def test_rules_of_one_service_with_three_names() -> None:
