@@ -16,19 +16,19 @@ SLOW = {
         architecture corpus corpus_crm distributions hostile readme sound_sbd tutorial
         """,
     "cli": """
-        automation baseline check completion counting doubts explain fix help
-        ineffective no_unearned_pass older overwrite pasted_logs repositories site_rules
-        stored_files text_stays_text upgrade watch
+        automation baseline check completion counting doubts explain fix forms guides help
+        ineffective no_unearned_pass older overwrite pasted_logs repositories secrets site_rules
+        stored_files text_stays_text unread upgrade watch
         """,
     "collect/bundle": "diagnose large",
     "collect/inputs": """
-        folders forms language repository saved scripts template_truth templates
+        ansible damaged_scripts folders forms language repository saved scripts template_truth templates
         """,
-    "collect/pasted": "cib folders text tools",
+    "collect/pasted": "cib folders reconciled text tools",
     "collect/probe": "cluster_worlds local no_answer",
     "collect/remote": "secrets",
     "commands": "findings source",
-    "diagnosis": "agreement past",
+    "diagnosis": "account agreement past",
     "diagnosis/history": "command corpus losses lost_nodes sources",
     "docs": "commands",
     "engine": "buffer fix",
@@ -45,10 +45,11 @@ SLOW = {
         """,
     "report": "json machine screens width wording",
     "report/html": "browser corpus incidents page",
-    "rules": "english",
+    "rules": "english service_settings",
     "scheduler": "reasons",
     "scheduler/plan": "changes",
-    "util": "secrets",
+    "scheduler/why": "replication",
+    "util": "secrets secrets_in_commands",
     "vendors": "platforms",
 }
 """By folder, the files that start many processes or judge whole collections of input."""

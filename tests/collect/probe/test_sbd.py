@@ -50,6 +50,7 @@ def devices() -> Iterator[tuple[str, ...]]:
         yield made
 
 
+@pytest.mark.real
 class TestReal:
     def test_an_empty_disk(self, devices: tuple[str, ...]) -> None:
         (disk,) = asked(devices[0])
