@@ -277,7 +277,7 @@ def _check_on_primary(
 # monitor, and ignore their lag. No agent shows whether writes need a replica.
 
 _SENDERS_QUERY = (
-    "SELECT application_name, state, coalesce(least(flush_lsn, replay_lsn) - '0/0', 0),"
+    "SELECT application_name, state, coalesce(flush_lsn - '0/0', 0),"
     " pg_current_wal_flush_lsn() - '0/0' FROM pg_stat_replication"
 )
 _SENDER_ROW = re.compile(r"(?m)^(.*)\|(\w+)\|(\d{1,20})\|(\d{1,20})$")
@@ -365,7 +365,8 @@ def _ask_postgresql(
     world: World, resource: Resource, replicas: list[str]
 ) -> Iterator[ReplicaReport]:
     """Yields a report for each replica, or nothing if the primary cannot be asked. A replica is current once
-    it has applied all that the primary had at the first query."""
+    it has stored all that the primary had at the first query: a promotion applies it, even if its replay is
+    paused or delayed."""
     senders = _read_senders(world, resource)
     wanted = max((sender.primary_position for sender in (senders or {}).values()), default=0)
     if senders and any(sender.replica_position < wanted for sender in senders.values()):
