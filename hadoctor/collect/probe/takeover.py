@@ -71,6 +71,7 @@ _CREATED = re.compile(
 """Matches the names of settings for files that a service or its agent creates."""
 _WRITTEN = re.compile(r"data|^dir$")
 _PROGRAM = re.compile(r"bin(?!d)|^program$|exe|script")
+_START_PAGES = ("index.php", "index.html", "index.htm")
 _VOLATILE = ("/run", "/var/run", "/var/lock", "/tmp", "/var/tmp", "/proc", "/sys", "/dev/shm")
 _CHECKED_PROGRAM = rb"""^(?:\t| {0,4})check_binary "?[a-z][\w.-]{1,40}"?[ \t]*$"""
 """Matches a line with which an agent always insists on a program."""
@@ -278,13 +279,17 @@ class _NodeInspector:
         workers = [setting.value for setting in settings if setting.keyword == "user"]
         for keyword, value, place in settings:
             # A web server starts as root, but reads its documents as the configured user.
-            reader = workers[-1] if keyword in ("root", "documentroot") and workers else user
+            has_documents = keyword in ("root", "documentroot")
+            reader = workers[-1] if has_documents and workers else user
             is_folder = any(fnmatchcase(keyword.replace("-", "_"), name) for name in entry.folders)
             # A unit or an agent may create a folder in /run right before the start.
             if is_folder and not is_below(value, ("/run", "/var/run")):
                 yield _Path(NeedKind.FILE, (value,), place, user, "rw")
             elif value.startswith("/") and not value.startswith("/dev/"):
                 yield from _named_path(keyword, value, place, reader)
+                if has_documents and not is_below(value, _VOLATILE):
+                    pages = tuple(f"{value}/{name}" for name in _START_PAGES)
+                    yield _Path(NeedKind.FILE, pages, place, reader)
 
     @cached_property
     def _agent_scripts(self) -> dict[str, bytes]:
