@@ -129,8 +129,18 @@ class DifferingSettings(NamedTuple):
     resources: tuple[str, ...]
     groups: tuple[frozenset[str], ...]
     """For each version, the names of the nodes that have it, in lower case."""
+    with_own_lines: frozenset[str] = frozenset()
+    """The nodes on which the service would start with a setting that another node does not have."""
 
     def separates(self, *nodes: str) -> bool:
         """Returns whether these nodes have more than one version."""
         names = {node.lower() for node in nodes}
         return not any(names <= group for group in self.groups)
+
+
+class ShortStopTimeout(NamedTuple):
+    """Some resources get less time to stop than they may need."""
+
+    resources: tuple[str, ...]
+    is_cut_down: bool
+    """Whether somebody has set the timeout far below what is advised."""

@@ -41,6 +41,11 @@ def node_things(peers: Iterable[Peer]) -> tuple[Thing, ...]:
     return tuple(node(peer.name) for peer in peers)
 
 
+def cib_names(peers: Iterable[Peer]) -> frozenset[str]:
+    """Returns the names that the CIB can have for these nodes, in lower case."""
+    return frozenset(name for peer in peers for name in peer.names)
+
+
 def minority_nodes(groups: tuple[ValueGroup, ...]) -> tuple[Thing, ...]:
     """Returns the nodes outside the largest group, or all nodes if no group is the largest."""
     return node_things(

@@ -65,7 +65,7 @@ from hadoctor.phrase import listed, quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
-from ._sides import ValueGroup, group_by_value, group_locations, minority_nodes
+from ._sides import ValueGroup, cib_names, group_by_value, group_locations, minority_nodes
 
 FIX = guided("copy the correct file to all nodes that can run the service")
 WHY = "after a failover the service runs with other settings, or not at all"
@@ -164,7 +164,7 @@ def service_config_differs(peers: Peers) -> Findings:
                 why=WHY,
                 fix=FIX,
                 about=minority_nodes(groups),
-                data=_difference(readers, groups),
+                data=_difference(readers, groups, candidates),
             )
     for name, lines in differing.items():
         if remaining := [line for line in lines if line.path not in reported]:
@@ -229,9 +229,11 @@ def _without(
     return left
 
 
-def _difference(readers: Iterable[str], groups: tuple[ValueGroup, ...]) -> DifferingSettings:
-    names = (frozenset(name for peer in group.peers for name in peer.names) for group in groups)
-    return DifferingSettings(tuple(readers), tuple(names))
+def _difference(
+    readers: Iterable[str], groups: tuple[ValueGroup, ...], with_own_lines: Iterable[Peer]
+) -> DifferingSettings:
+    names = tuple(cib_names(group.peers) for group in groups)
+    return DifferingSettings(tuple(readers), names, cib_names(with_own_lines))
 
 
 def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, ...]:
@@ -267,5 +269,5 @@ def _settings_finding(
             f"give all nodes the correct settings; to see the line, on {first.peer.name}: {show}"
         ),
         about=tuple(resources(resource)),
-        data=_difference([resource], _group_by_settings(peers)),
+        data=_difference([resource], _group_by_settings(peers), (line.peer for line in lines)),
     )

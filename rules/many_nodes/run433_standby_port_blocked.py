@@ -4,7 +4,8 @@ The firewall of a standby blocks the port of a service that now runs on another 
 
 ## Why
 
-A failover to that node succeeds, and all monitors do. But no client can connect.
+A failover to that node succeeds, and all monitors do. But no client can connect, or only some of those that
+the active node accepts.
 
 ## When to ignore it
 
@@ -39,17 +40,27 @@ If a resource opens the port when the service starts, or only programs on the sa
 * nft(8), iptables(8)
 """
 
+from hadoctor.defect import DifferingSettings
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import Firewall, RunningServices, nodelist_addresses
+from hadoctor.facts.node.firewall import (
+    Firewall,
+    RunningService,
+    RunningServices,
+    nodelist_addresses,
+)
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.firewall.obstacles import ClosedPort
+from hadoctor.model.address import Literal, parse
+from hadoctor.model.firewall.evaluate import Allowed, Blocked, verdict
+from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Source
 from hadoctor.thing import node, resources
+
+from ._sides import cib_names
 
 
 @rule(
@@ -70,21 +81,64 @@ def standby_port_blocked(peers: Peers) -> Findings:
         # RUN432 reports a port that is closed where the service runs.
         closed_there = _closed_ports(running, active) if running.services else {}
         for standby, _ in peers.with_fact(Firewall) if running.services else ():
+            if standby is active:
+                continue
             is_banned = make_exclusion_test(configuration, standby.names)
-            for name, closed in (
-                {} if standby is active else _closed_ports(running, standby).items()
-            ):
+            closed_here = _closed_ports(running, standby)
+            for service in running.services:
+                name = service.resource
                 resource = configuration.resources.get(name)
                 is_everywhere = resource and resource.clone and not resource.promotable
                 if name in closed_there or not resource or is_everywhere or is_banned(resource):
                     continue
-                yield Finding(
+                closed = closed_here.get(name) or _narrower_port(service, active, standby, peers)
+                if closed is None:
+                    continue
+                finding = Finding(
                     f"the firewall of {standby.name} blocks tcp/{closed.port}, the port of '{name}'",
                     at=standby.evidence(closed.rule.place, closed.rule.text),
                     why=f"after a failover from {active.name} to {standby.name}, clients get no answer",
                     fix=guided(f"on {standby.name}, accept tcp/{closed.port} as on {active.name}"),
                     about=(node(standby.name), *resources(name)),
                 )
+                if name not in closed_here:
+                    others = cib_names(peers.members) - standby.names
+                    finding = finding._replace(
+                        message=f"{finding.message}, for some sources that {active.name} accepts",
+                        why=f"after a failover to {standby.name}, any clients among them get no answer",
+                        data=DifferingSettings((name,), (others, standby.names)),
+                    )
+                yield finding
+
+
+def _narrower_port(
+    service: RunningService, active: Peer, standby: Peer, peers: Peers
+) -> ClosedPort | None:
+    """Returns the main port of a service if the standby blocks a client that the active node accepts."""
+    address = parse(service.addresses[0]) if service.addresses else None
+    if not isinstance(address, Literal) or not (ports := service.ports_at(service.addresses[0])):
+        return None
+    # For both nodes, the rules and the interface on which clients arrive.
+    firewalls = []
+    for peer in (active, standby):
+        firewall, interfaces = peer.get(Firewall), peer.get(Interfaces)
+        if isinstance(firewall, Unknown):
+            return None
+        near = () if isinstance(interfaces, Unknown) else interfaces.in_network_of(address)
+        firewalls.append((firewall.rules(), next((own.interface for own in near), "")))
+    # The rules for the nodes' own addresses differ as a matter of course.
+    of_nodes = {own.literal for _, host in peers.with_fact(Interfaces) for own in host.addresses}
+    of_nodes.update(nodelist_addresses(active.corosync))
+    # Sources that only the standby names are not tried: it bans them on purpose, as fail2ban does.
+    for source in client_sources(firewalls[0][0], address.family):
+        on_active, on_standby = (
+            verdict(rules, client_packet(source, address, ports[0], name))
+            for rules, name in firewalls
+        )
+        is_client = not (source in of_nodes or source.loopback or source.multicast)
+        if is_client and isinstance(on_active, Allowed) and isinstance(on_standby, Blocked):
+            return ClosedPort(address, ports[0], on_standby.rule, False, False)
+    return None
 
 
 def _closed_ports(running: RunningServices, peer: Peer) -> dict[str, ClosedPort]:

@@ -177,25 +177,16 @@ def closed_port(
 
     A port that is open to some sources was restricted on purpose. So connections are simulated both from an
     outside address and from one address of each range that any rule names."""
-    outsider = parse("203.0.113.9" if address.family == 4 else "2001:db8:ffff::9")
-    assert isinstance(outsider, Literal)
+    outsider = _outsider(address.family)
 
     def attempt(source: Literal, interface: str) -> tuple[Verdict, bool]:
         """Returns the verdict on a connection from `source`, and whether its rule names the port."""
-        packet = Packet(
-            Direction.IN,
-            "tcp",
-            source,
-            address,
-            EPHEMERAL,
-            single_port(port),
-            interface,
-            has_symmetric_route=True,
-        )
+        packet = client_packet(source, address, port, interface)
         result = verdict(ruleset, packet)
         return result, bool(result.rule and _named_ports(result.rule.text, packet))
 
-    first, by_number = attempt(outsider, interfaces[0] if interfaces else "")
+    expected = interfaces[0] if interfaces else ""
+    first, by_number = attempt(outsider, expected)
     if not isinstance(first, Blocked):
         return None
     named = list(dict.fromkeys(_named_sources(ruleset, address.family)))
@@ -203,20 +194,36 @@ def closed_port(
         return None
     open_to_peers = False
     for source in (outsider, *named, *(peer for peer in peers if peer.family == address.family)):
-        for interface in (
-            dict.fromkeys(interfaces) if source is outsider else interfaces[:1] or [""]
-        ):
+        for interface in dict.fromkeys(interfaces) if source is outsider else [expected]:
             result, rule_names_port = attempt(source, interface)
             if isinstance(result, Blocked) or source.loopback or source == address:
                 continue
             # This connection is not certainly blocked. The port still counts as closed to clients if the
             # connection comes from a peer or through another interface, and is accepted by a rule that does
             # not name the port.
-            is_of_cluster = source in peers or interface not in interfaces[:1]
+            is_of_cluster = source in peers or interface != expected
             if rule_names_port or isinstance(result, Undecided) or not is_of_cluster:
                 return None
             open_to_peers = True
     return ClosedPort(address, port, first.rule, by_number, open_to_peers)
+
+
+def client_sources(ruleset: RuleSet, family: int) -> list[Literal]:
+    """Returns an outside address, and one address of each range of sources that these rules name."""
+    named = _named_sources(ruleset, family)
+    return [*dict.fromkeys((_outsider(family), *named))][:_MAX_SOURCES]
+
+
+def _outsider(family: int) -> Literal:
+    outsider = parse("203.0.113.9" if family == 4 else "2001:db8:ffff::9")
+    assert isinstance(outsider, Literal)
+    return outsider
+
+
+def client_packet(source: Literal, address: Literal, port: int, interface: str) -> Packet:
+    """Returns the first packet of a client's TCP connection."""
+    ports = EPHEMERAL, single_port(port)
+    return Packet(Direction.IN, "tcp", source, address, *ports, interface, has_symmetric_route=True)
 
 
 def _named_sources(ruleset: RuleSet, family: int) -> Iterator[Literal]:
