@@ -14,7 +14,7 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.options import Options
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.command import sh
-from hadoctor.defect import DifferingSettings
+from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
@@ -22,7 +22,7 @@ from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.subject import PEERS, Subject
+from hadoctor.facts.subject import PACEMAKER, PEERS, Subject
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ForecastPart
@@ -161,9 +161,10 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     from hadoctor.cli.observe import Collector
 
     collector = Collector(options, on, against, account=not against, for_planned_work=True)
-    selected, settings = dict(collector.rules.names(PEERS)), collector.settings
+    selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}
+    settings = collector.settings
     # A fault that the settings hide from reports would still take a service down. But only the user knows
-    # whether a difference between the nodes is intended.
+    # whether a difference between the nodes, or a short timeout, is intended.
     collector.rules, collector.settings = select_rules(), Settings()
     try:
         diagnosis = collector.poll(progress=True)
@@ -173,7 +174,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     findings = tuple(
         reported
         for reported in diagnosis.report.findings
-        if not isinstance(reported.finding.data, DifferingSettings)
+        if not isinstance(reported.finding.data, DifferingSettings | ShortStopTimeout)
         or (reported.code in selected and not settings.ignores(reported))
     )
     return diagnosis._replace(report=diagnosis.report._replace(findings=findings))

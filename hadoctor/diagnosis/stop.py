@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import IntEnum
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.defect import DifferingSettings
+from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.diagnosis.reboot import ExaminedNode, Reboot, conditions_of, predict_reboot
 from hadoctor.facts import Facts
 from hadoctor.facts.invariants import Health, Invariant
-from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness, start_obstacles
+from hadoctor.facts.node.applications import Drbd, Need, NeedKind, Readiness, start_obstacles
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.replication import (
@@ -41,6 +41,7 @@ from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_assumption
 from hadoctor.thing import ThingKind
 
+T = TypeVar("T")
 WAIT_SECONDS = 600
 """The limit of the waits among the printed commands."""
 _STACK_FAILS = (
@@ -74,14 +75,14 @@ class ResourceChange(NamedTuple):
     unchecked: tuple[str, ...] = ()
     """The parts of the check that are impossible before the move."""
     replica_current: bool | None = None
-    differences: tuple[str, ...] = ()
-    """How its configuration on those nodes differs from the one that is known to work."""
+    doubts: tuple[str, ...] = ()
+    """What speaks against a yes, without proving that the move fails."""
 
     @property
     def can_take_over(self) -> bool | None:
         if self.obstacles or not self.nodes:
             return False
-        return None if self.unknown or self.differences else True
+        return None if self.unknown or self.doubts else True
 
 
 class StopCommand(NamedTuple):
@@ -240,11 +241,19 @@ class _StopJudge:
             unchecked.append(
                 f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
             )
-        differences = [why for change in changes for why in change.differences]
+        doubts = [why for change in changes for why in change.doubts]
+        stopping = {change.resource for change in changes}
+        for reported, timeout in self._findings_with(ShortStopTimeout):
+            if stopping.isdisjoint(timeout.resources):
+                continue
+            if timeout.is_cut_down:
+                doubts.append(f"whether all stops finish in time: {_unless_intended(reported)}")
+            else:
+                unchecked.append(f"whether all stops finish in time: {reported.finding.message}")
         if self.cluster.live and self.votes is None:
             unseen.append("corosync could not be asked for the votes")
         # Files cannot show what a node has, so the answer for them rests on assumptions, and says so.
-        unknown = [*elections, *differences, *unseen * self.cluster.live]
+        unknown = [*elections, *doubts, *unseen * self.cluster.live]
         return StopPlan(
             self.leaving,
             self.cluster.live,
@@ -340,9 +349,7 @@ class _StopJudge:
         # Its clients follow the addresses that move, and then reach another instance.
         reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
         compared = (*_added(new.nodes, old.nodes), *reached)
-        return change._replace(
-            differences=tuple(self._differences(id_, *compared) if reached else ())
-        )
+        return change._replace(doubts=tuple(self._differences(id_, *compared) if reached else ()))
 
     def _gains_resources(self, name: str) -> bool:
         return any(
@@ -354,7 +361,7 @@ class _StopJudge:
     def _check_nodes(self, change: ResourceChange) -> ResourceChange:
         """Returns a change with what keeps its nodes from running the resource."""
         id_, running = change.resource, self.handover.before[change.resource].nodes
-        obstacles, unknown, unchecked = [], [], []
+        obstacles, unknown, unchecked, doubts = [], [], [], []
         for name in change.nodes:
             readiness = self._node(name).fact(Readiness)
             is_member = any(member.name == name for member in self.members)
@@ -370,10 +377,16 @@ class _StopJudge:
                     unknown.append(f"what '{id_}' needs on {source.name}: {source.why_unexamined}")
                 is_started = change.action != "promote" or name not in running
                 for _, _, need, _ in start_obstacles(id_, readiness, active):
-                    if need.unchecked and is_started:
+                    if (
+                        need.unchecked
+                        and is_started
+                        and _is_rejected(need, id_, active or readiness)
+                    ):
+                        doubts.append(f"'{id_}' may not start on {name}: {need.description}")
+                    elif need.unchecked and is_started:
                         unchecked.append(f"the test of '{id_}' on {name}: {need.unchecked}")
                     elif need.problem and (is_started or need.kind is NeedKind.AGENT):
-                        obstacles.append(f"{name} cannot start '{id_}': {need.description}")
+                        obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
         working = self.handover.before[id_].promoted or running
@@ -381,28 +394,28 @@ class _StopJudge:
             obstacles=tuple(obstacles),
             unknown=tuple(unknown),
             unchecked=tuple(unchecked),
-            differences=tuple(self._differences(id_, *working, *change.nodes)),
+            doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
         )
+
+    def _findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
+        """Yields the findings of all nodes that have this kind of data, with that data."""
+        for node in self.cluster.nodes.values():
+            for reported in node.findings:
+                if isinstance(reported.finding.data, kind):
+                    yield reported, reported.finding.data
 
     def _differences(self, id_: str, *names: str) -> Iterator[str]:
         """Yields how the configuration of a resource differs between these nodes."""
-        for node in self.cluster.nodes.values():
-            for reported in node.findings:
-                data = reported.finding.data
-                if (
-                    isinstance(data, DifferingSettings)
-                    and id_ in data.resources
-                    and data.separates(*names)
-                ):
-                    yield (
-                        f"{reported.finding.message}; if that is intended, ignore {reported.code}"
-                        " in hadoctor.toml"
-                    )
+        for reported, difference in self._findings_with(DifferingSettings):
+            if id_ in difference.resources and difference.separates(*names):
+                yield _unless_intended(reported)
 
     def _faults(self, id_: str, name: str) -> Iterator[str]:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping
         nodes have too makes nothing worse."""
         for reported in self._findings_about(id_, name):
+            if isinstance(reported.finding.data, DifferingSettings):
+                continue
             conditions = conditions_of(reported)
             is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN
             is_shared = any(reported in self._node(other).findings for other in self.leaving)
@@ -544,11 +557,12 @@ class _StopJudge:
         peers = [self._node(other) for other in self.online if other != name]
         reboot = predict_reboot(self._node(name), peers, self.pacemaker)
         # The instance of a clone starts there again, with files that it may not have read yet.
+        places = self.handover.before.items()
+        clones = {id_ for id_, place in places if name in place.nodes and place.nodes[1:]}
         doubts = dict.fromkeys(
-            why
-            for id_, place in self.handover.before.items()
-            if name in place.nodes and place.nodes[1:]
-            for why in self._differences(id_, *place.nodes)
+            _unless_intended(reported)
+            for reported, difference in self._findings_with(DifferingSettings)
+            if clones & {*difference.resources} and name.lower() in difference.with_own_lines
         )
         return reboot._replace(
             obstacles=(*reboot.obstacles, *waiting), doubts=(*reboot.doubts, *doubts)
@@ -581,6 +595,18 @@ class _StopJudge:
         )
         if assumption and self.votes is None:
             yield assumption
+
+
+def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:
+    """Returns whether a service's own test fails, and nothing shows that the service starts anyway."""
+    tests = (other for other in active.needs.get(id_, ()) if other.kind is NeedKind.TEST)
+    return bool(need.lines) and not any(test.unchecked and test.lines for test in tests)
+
+
+def _unless_intended(reported: Reported) -> str:
+    return (
+        f"{reported.finding.message}; if that is intended, ignore {reported.code} in hadoctor.toml"
+    )
 
 
 def _added(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:

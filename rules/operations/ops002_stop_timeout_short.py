@@ -34,11 +34,13 @@ primitive web systemd:nginx op monitor interval=60s op stop interval=0 timeout=1
 
 from collections.abc import Iterator
 
+from hadoctor.defect import ShortStopTimeout
 from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
 from hadoctor.model.pacemaker.placement import is_complete_configuration
 from hadoctor.model.pacemaker.timing import (
+    DEFAULT_OP_TIMEOUT,
     SYSTEMD_TIMEOUT,
     ActionTimeout,
     ShortTimeout,
@@ -108,6 +110,11 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
             why=WHY,
             severity=None if far_too_short and pacemaker.fencing else lower_severity,
             fix=fix("set the recommended timeout", *edits),
+            data=ShortStopTimeout(
+                tuple(short.allowed.resource.id for short in shorts),
+                far_too_short
+                or (worst.is_systemd_limit and timeout.milliseconds < DEFAULT_OP_TIMEOUT),
+            ),
         )
     unadvised = _stops_without_advice(pacemaker)
     if unadvised:

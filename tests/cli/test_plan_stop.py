@@ -189,6 +189,17 @@ class TestSavedFacts:
         reports = {"required": [{"resource": "pgsqld", **required}]}
         assert saved(n2={"ReplicaReports": reports})["answer"] == answer
 
+    def test_a_configuration_that_fails_its_test_everywhere(self, saved):
+        test = {
+            "kind": "test",
+            "name": "nginx -t",
+            "problem": "fails",
+            "lines": ["dlopen() failed"],
+        }
+        failing = {"Readiness": {"needs": {"nginx": [test]}}}
+        stop = saved(n1=failing, n2=failing)
+        assert (stop["answer"], "dlopen" in stop["unknown"][0]) == ("unknown", True)
+
     def test_a_busy_cluster_has_no_answer(self, saved):
         assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"
 

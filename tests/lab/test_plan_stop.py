@@ -93,6 +93,13 @@ OCCUPIED_LINK = (
     "crm configure primitive link symlink params link=/etc/shop target=/etc/hosts;"
     " crm configure modgroup web add link; crm_resource --wait; ssh $STANDBY touch /etc/shop"
 )
+SLOW_STOP = (
+    r"printf '[Service]\nExecStart=/bin/sleep 999\nExecStop=/bin/sleep 20\n' > /run/slow;"
+    " for node in $ACTIVE $STANDBY; do ssh $node 'cat > /etc/systemd/system/slow.service' < /run/slow; done;"
+    " crm -F configure primitive slow systemd:slow op stop timeout=5s meta target-role=Stopped;"
+    " crm -F configure modgroup web add slow; crm resource start slow"
+)
+MISSING_MODULE = "sed -i '1i load_module modules/old.so;' /etc/nginx/nginx.conf"
 DOWN = "ssh $THIRD systemctl stop pacemaker"
 BAN = "crm_resource --ban -r web -N $STANDBY"
 NO_SERVER = "iptables -I OUTPUT -p tcp --dport 5403 -j REJECT; systemctl restart corosync-qdevice"
@@ -219,6 +226,34 @@ STATES = (
         fault("haproxy-no-certificate"),
         says=HAPROXY.certificate,
     ),
+    State("slow-stop", TWO, "unknown", SLOW_STOP, says="OPS002"),
+    State(
+        "module-missing-everywhere",
+        options(NGINX),
+        "unknown",
+        f'{MISSING_MODULE}; ssh $STANDBY "{MISSING_MODULE}"',
+        says="old.so",
+    ),
+    State(
+        "page-unreadable-on-standby",
+        options(NGINX),
+        "unsafe",
+        "ssh $STANDBY 'chmod 600 /var/www/html/*'",
+        says="index.html",
+    ),
+    State(
+        "fewer-clients-on-standby",
+        options(NGINX),
+        "unknown",
+        "ssh $STANDBY iptables -I INPUT -i eth0 ! -s 10.10.1.0/24 -p tcp --dport 80 -j DROP",
+        says="some sources",
+    ),
+    State(
+        "paf-replay-paused",
+        options(PAF),
+        "moves",
+        lambda cluster: PAF.as_postgres(PAF.standby(cluster), "SELECT pg_wal_replay_pause()"),
+    ),
     State("redis-stale", options(REDIS), "unsafe", fault("redis-old-masterauth"), says="replica"),
     State("paf", options(PAF), "moves", comes_back=True, says='"replica_current": true'),
     State("paf-stale", options(PAF), "unsafe", fault("paf-replica-rejected"), says="replica"),
@@ -322,7 +357,11 @@ def wait_idle(node: Node) -> None:
 
 def shut_down(nodes: list[Node], witness: Node) -> None:
     for node in nodes:
-        node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT, check=True)
+        stopped = node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT)
+        if stopped.code:
+            # A node that is fenced for a failed stop boots again.
+            assert status_of(witness).find(f".//fence_event[@target='{node.name}']") is not None
+            return
         node.power("off")
     gone = " && ".join(f"crm_mon -1 | grep OFFLINE | grep -w {node.name}" for node in nodes)
     assert until(lambda: witness.sh(gone).code == 0, bool)

@@ -163,8 +163,8 @@ def _resource_rows(changes: Sequence[ResourceChange], most: int) -> Iterator[Row
 def _evidence(change: ResourceChange) -> str:
     if change.obstacles:
         return ", but would not work" if change.action == "continue" else ", which cannot take over"
-    if change.differences:
-        return ", which has other settings"
+    if change.doubts:
+        return ", where it may not work"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
     if change.unknown:
