@@ -48,6 +48,8 @@ class State(NamedTuple):
     comes_back: bool | None = None
     """None if the node is not booted again."""
     says: str = ""
+    is_fenced: bool = False
+    """Whether the stop fails, so that the node is fenced."""
 
 
 def fault(name):
@@ -226,7 +228,7 @@ STATES = (
         fault("haproxy-no-certificate"),
         says=HAPROXY.certificate,
     ),
-    State("slow-stop", TWO, "unknown", SLOW_STOP, says="OPS002"),
+    State("slow-stop", TWO, "unknown", SLOW_STOP, says="OPS002", is_fenced=True),
     State(
         "module-missing-everywhere",
         options(NGINX),
@@ -355,10 +357,10 @@ def wait_idle(node: Node) -> None:
     assert until(lambda: node.sh(idle).code == 0, bool, LIMIT), node.run("crm_simulate", "-LR")
 
 
-def shut_down(nodes: list[Node], witness: Node) -> None:
+def shut_down(nodes: list[Node], witness: Node, *, is_fenced: bool) -> None:
     for node in nodes:
-        stopped = node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT)
-        if stopped.code:
+        node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT, check=not is_fenced)
+        if is_fenced:
             # A node that is fenced for a failed stop boots again.
             assert status_of(witness).find(f".//fence_event[@target='{node.name}']") is not None
             return
@@ -383,6 +385,8 @@ def harms(cluster: Cluster, witness: Node) -> Iterator[str]:
             yield "a write is lost"
         elif isinstance(service, Database) and not service.write(cluster, f"at{time.time_ns()}"):
             yield "a write fails"
+    if status.find("resources/resource[@id='batch'][@active='false']") is not None:
+        yield "batch is stopped"
     # crm_mon shows a node on which only corosync runs as online and pending.
     members = status.iterfind("nodes/node[@online='true'][@pending='false']")
     online = [node.attrib["name"] for node in members]
@@ -431,7 +435,7 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
         )
         assert state.says in done.out
 
-        shut_down(leaving, witness)
+        shut_down(leaving, witness, is_fenced=state.is_fenced)
         assert until(lambda: is_quorate(witness) == said["quorum"], bool)
         wait_idle(witness)
         if state.answer in ("unsafe", "unknown"):
@@ -439,7 +443,7 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
                 change["resource"] for change in said["resources"] if change["action"] == "down"
             }
             assert until(lambda: down.isdisjoint(placement(witness)), bool)
-            assert down or until(lambda: list(harms(cluster, witness)), bool)
+            assert until(lambda: list(harms(cluster, witness)), bool)
             return
         moved = {
             change["resource"]: set(change["nodes"])
