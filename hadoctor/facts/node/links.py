@@ -160,6 +160,14 @@ class Flapping(NamedTuple):
     empty."""
 
 
+def downs_while_member(running: RunningMap, link: LinkState) -> int:
+    """Returns how often a link has gone down since corosync started, although its node stayed a member."""
+    member = running.member(link.nodeid)
+    # A link also goes down whenever its node leaves, and it starts as down. Each of these downs is followed
+    # by a join of the node, so one is subtracted for each join.
+    return link.downs - max(1, member.joins if member else 0)
+
+
 def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flapping]:
     """Yields the links to members that went down repeatedly, and at least once recently."""
     for state in links.links:
@@ -167,9 +175,7 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
         down = log.down(state.nodeid, state.link)
         if member is None or member.status != "joined" or down is None or down.last is None:
             continue
-        # A link also goes down whenever its node leaves, and it starts as down. Each of these downs is
-        # followed by a join of the node, so one is subtracted for each join.
-        times = state.downs - max(1, member.joins)
+        times = downs_while_member(running, state)
         ago = log.now - down.last
         if times >= MIN_FLAPS and ago <= RECENT_SECONDS:
             lost = _describe_loss(state, links)

@@ -32,9 +32,8 @@ When the cause is known and gone. Ten minutes after the last message, this is on
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.links import MIN_FLAPS
+from hadoctor.facts.node.links import MIN_FLAPS, LinkHealth, downs_while_member
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -49,7 +48,7 @@ from . import log_findings
     shows=Condition.PACKETS_LOST,
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
-def packets_lost_logged(log: Log, running: RunningMap | Unknown) -> Findings:
+def packets_lost_logged(log: Log, health: LinkHealth | Unknown) -> Findings:
     yield from log_findings(
         log,
         "no-ring",
@@ -58,18 +57,14 @@ def packets_lost_logged(log: Log, running: RunningMap | Unknown) -> Findings:
         "node-lost",
         "retransmits",
         "failed-to-receive",
-        *(() if _restarts_explain_downs(log, running) else ("link-flaps",)),
+        *(() if _restarts_explain_downs(log, health) else ("link-flaps",)),
         "mtu",
         "sbd-late",
     )
 
 
-def _restarts_explain_downs(log: Log, running: RunningMap | Unknown) -> bool:
-    """Returns whether the links only went down because their nodes left, as they do for each reboot."""
-    if log.pasted or not log.downs or isinstance(running, Unknown):
+def _restarts_explain_downs(log: Log, health: LinkHealth | Unknown) -> bool:
+    """Returns whether knet's counters show that the links went down with their nodes, as in a reboot."""
+    if log.pasted or isinstance(health, Unknown) or not health.knet.links:
         return False
-    # The first join of a node follows no departure.
-    departures = {
-        member.nodeid: member.joins - (member.status == "joined") for member in running.members
-    }
-    return all(down.times - departures.get(down.nodeid, 0) < MIN_FLAPS for down in log.downs)
+    return all(downs_while_member(health.running, link) < MIN_FLAPS for link in health.knet.links)
