@@ -40,6 +40,9 @@ If a resource opens the port when the service starts, or only programs on the sa
 * nft(8), iptables(8)
 """
 
+from collections.abc import Callable
+from functools import cache
+
 from hadoctor.defect import DifferingSettings
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -54,6 +57,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, verdict
 from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources
+from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
@@ -61,6 +65,8 @@ from hadoctor.source import Source
 from hadoctor.thing import node, resources
 
 from ._sides import cib_names
+
+_RuleParser = Callable[[Firewall], RuleSet]
 
 
 @rule(
@@ -77,21 +83,25 @@ def standby_port_blocked(peers: Peers) -> Findings:
     # The agent portblock opens and closes ports itself, so a closed port proves nothing.
     if any(is_agent(resource, "ocf:heartbeat:portblock") for resource in configuration.services):
         return
+    # Parsing is slow, and is only needed if a service runs.
+    rules_of = cache(Firewall.rules)
     for active, running in peers.with_fact(RunningServices):
         # RUN432 reports a port that is closed where the service runs.
-        closed_there = _closed_ports(running, active) if running.services else {}
+        closed_there = _closed_ports(running, active, rules_of) if running.services else {}
         for standby, _ in peers.with_fact(Firewall) if running.services else ():
             if standby is active:
                 continue
             is_banned = make_exclusion_test(configuration, standby.names)
-            closed_here = _closed_ports(running, standby)
+            closed_here = _closed_ports(running, standby, rules_of)
             for service in running.services:
                 name = service.resource
                 resource = configuration.resources.get(name)
                 is_everywhere = resource and resource.clone and not resource.promotable
                 if name in closed_there or not resource or is_everywhere or is_banned(resource):
                     continue
-                closed = closed_here.get(name) or _narrower_port(service, active, standby, peers)
+                closed = closed_here.get(name) or _narrower_port(
+                    service, active, standby, peers, rules_of
+                )
                 if closed is None:
                     continue
                 finding = Finding(
@@ -105,14 +115,14 @@ def standby_port_blocked(peers: Peers) -> Findings:
                     others = cib_names(peers.members) - standby.names
                     finding = finding._replace(
                         message=f"{finding.message}, for some sources that {active.name} accepts",
-                        why=f"after a failover to {standby.name}, any clients among them get no answer",
+                        why=f"after a failover to {standby.name}, clients at those addresses get no answer",
                         data=DifferingSettings((name,), (others, standby.names)),
                     )
                 yield finding
 
 
 def _narrower_port(
-    service: RunningService, active: Peer, standby: Peer, peers: Peers
+    service: RunningService, active: Peer, standby: Peer, peers: Peers, rules_of: _RuleParser
 ) -> ClosedPort | None:
     """Returns the main port of a service if the standby blocks a client that the active node accepts."""
     address = parse(service.addresses[0]) if service.addresses else None
@@ -125,8 +135,8 @@ def _narrower_port(
         if isinstance(firewall, Unknown):
             return None
         near = () if isinstance(interfaces, Unknown) else interfaces.in_network_of(address)
-        firewalls.append((firewall.rules(), next((own.interface for own in near), "")))
-    # The rules for the nodes' own addresses differ as a matter of course.
+        firewalls.append((rules_of(firewall), next((own.interface for own in near), "")))
+    # The rules for the nodes' own addresses are expected to differ.
     of_nodes = {own.literal for _, host in peers.with_fact(Interfaces) for own in host.addresses}
     of_nodes.update(nodelist_addresses(active.corosync))
     # Sources that only the standby names are not tried: it bans them on purpose, as fail2ban does.
@@ -141,12 +151,14 @@ def _narrower_port(
     return None
 
 
-def _closed_ports(running: RunningServices, peer: Peer) -> dict[str, ClosedPort]:
+def _closed_ports(
+    running: RunningServices, peer: Peer, rules_of: _RuleParser
+) -> dict[str, ClosedPort]:
     """Returns the services with a floating IP that the firewall of `peer` would block, by resource."""
     firewall, interfaces = peer.get(Firewall), peer.get(Interfaces)
     if isinstance(firewall, Unknown):
         return {}
     if isinstance(interfaces, Unknown):
         interfaces = Interfaces(Source(peer.file, b""), ())
-    closed = running.closed_ports(firewall.rules(), interfaces, nodelist_addresses(peer.corosync))
+    closed = running.closed_ports(rules_of(firewall), interfaces, nodelist_addresses(peer.corosync))
     return {service.resource: port for service, port in closed if service.addresses}
