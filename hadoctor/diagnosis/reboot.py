@@ -175,7 +175,7 @@ def _acts_alone(node: ExaminedNode, pacemaker: Pacemaker) -> bool:
 def _host_obstacles(node: ExaminedNode) -> Iterator[str]:
     boot, readiness = node.fact(NextBoot) or NextBoot(), node.fact(Readiness) or Readiness()
     if boot.joins_on_standby:
-        yield "it joins on standby, as PCMK_node_start_state says"
+        yield "it will rejoin on standby (PCMK_node_start_state=standby)"
     for mount in boot.missing_devices:
         yield f"the boot stops at {mount.directory} in /etc/fstab: {mount.device} does not exist"
     for id_ in readiness.needs:

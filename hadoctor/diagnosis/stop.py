@@ -76,7 +76,7 @@ class ResourceChange(NamedTuple):
     """The parts of the check that are impossible before the move."""
     replica_current: bool | None = None
     doubts: tuple[str, ...] = ()
-    """What speaks against a yes, without proving that the move fails."""
+    """Signs that the move may fail."""
 
     @property
     def can_take_over(self) -> bool | None:
@@ -247,7 +247,7 @@ class _StopJudge:
             if stopping.isdisjoint(timeout.resources):
                 continue
             if timeout.is_cut_down:
-                doubts.append(f"whether all stops finish in time: {_unless_intended(reported)}")
+                doubts.append(f"a stop may time out: {_unless_intended(reported)}")
             else:
                 unchecked.append(f"whether all stops finish in time: {reported.finding.message}")
         if self.cluster.live and self.votes is None:
@@ -466,7 +466,7 @@ class _StopJudge:
             return change._replace(unchecked=(*change.unchecked, question))
         if required.is_met_by({*replication.current} & ({*place.nodes} - {primary.name})):
             return change
-        why = f"'{id_}' on {primary.name} would complete no writes: too few replicas for {required.setting}"
+        why = f"'{id_}' on {primary.name} would accept no writes: too few replicas for {required.setting}"
         return change._replace(obstacles=(*change.obstacles, why))
 
     def _agent_switches_mode(self, id_: str) -> bool:

@@ -164,7 +164,7 @@ def _cluster_gauges(
     if health := report.health:
         from hadoctor.facts.invariants import Health, Invariant, Status
 
-        # A node that was stopped on purpose sees nothing, which says nothing against what the others see.
+        # A node that was stopped on purpose cannot observe anything, so the other nodes decide.
         stopped = tuple(f":{item.node}" for item in report.planned if item.state == "stopped")
         seen = Health(
             tuple(

@@ -47,7 +47,7 @@ from hadoctor.thing import resources
 START_SECONDS = 20.0
 """A service may take this long to open its sockets."""
 HOST_PORTS = frozenset((22, 111, 2224, 3121, 5355, 5403, 7630, 9100))
-"""The ports of programs that are no proxies: sshd, rpcbind, pcsd, Pacemaker Remote, systemd-resolved, qnetd,
+"""The ports of programs that are not proxies: sshd, rpcbind, pcsd, Pacemaker Remote, systemd-resolved, qnetd,
 Hawk and Prometheus's node exporter."""
 
 

@@ -161,7 +161,7 @@ def _host_name(world: World) -> str:
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
-# The further questions of `diagnose --wait` and `plan --stop`, for which an ordinary diagnosis takes no time.
+# The further questions of `diagnose --wait` and `plan --stop`. An ordinary diagnosis skips them.
 
 
 def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:

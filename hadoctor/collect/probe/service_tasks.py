@@ -260,7 +260,7 @@ class _Process(NamedTuple):
 
 def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcesses, ...] | Unknown:
     """Returns the processes of each service, which is given as its control group, the names of its
-    processes, and the ports that the kernel serves for it. None stands for all ports."""
+    processes, and the ports that the kernel serves for it. None means all ports."""
     pids, uptime = world.names("/proc"), world.read("/proc/uptime", 100)
     if isinstance(pids, Unknown):
         return pids

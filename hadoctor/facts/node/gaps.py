@@ -1,6 +1,6 @@
 """What the probes could not find out, and which of these gaps keep a cluster from being called healthy.
 
-Every check imports this module, also one of a single file. So Pacemaker's facts are imported on first use."""
+Every check imports this module, even for a single file, so Pacemaker's facts are imported on first use."""
 
 from __future__ import annotations
 

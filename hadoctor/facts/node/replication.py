@@ -69,14 +69,14 @@ class ReplicaReport(NamedTuple):
 
 @never_compared
 class RequiredReplicas(NamedTuple):
-    """The replicas without which an instance completes no write while it is the primary."""
+    """The replicas that an instance needs in order to accept writes as the primary."""
 
     resource: str
     number: int = 0
     setting: str = ""
     """The name of the setting that requires them."""
     names: tuple[str, ...] = ("*",)
-    """The names of the replicas that count, in lower case; `*` stands for all."""
+    """The names of the replicas that count, in lower case; `*` matches any name."""
     outside: tuple[str, ...] = ()
     """The connected replicas that do not belong to the cluster."""
 
