@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -58,24 +59,25 @@ def check(
     if text is not None:
         data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
         subject_groups.append(subjects_in_text(name, data, targets))
-    site_rules = []
-    if config.rules:
-        from hadoctor.engine.site_rules import load_rule_folders
+    with ExitStack() as site:
+        site_rules = []
+        if config.rules:
+            from hadoctor.engine.site_rules import rule_folders_loaded
 
-        site_rules = load_rule_folders(config.rules)
-    run_arguments = (
-        select_rules(config.select, config.ignore, site_rules),
-        targets,
-        config.settings(fixes=True),
-    )
-    # Findings in some kinds of files in a folder do not affect the exit code. Such "uncounted" subjects are
-    # set aside, checked in a second run, and added to the report separately.
-    uncounted: list[Subject] = []
-    report = run(
-        split_uncounted((subject for group in subject_groups for subject in group), uncounted),
-        *run_arguments,
-    )
-    report = with_uncounted(report, uncounted, *run_arguments)._replace(unread=tuple(unread))
+            site_rules = site.enter_context(rule_folders_loaded(config.rules))
+        run_arguments = (
+            select_rules(config.select, config.ignore, site_rules),
+            targets,
+            config.settings(fixes=True),
+        )
+        # Findings in some kinds of files in a folder do not affect the exit code. Such "uncounted" subjects
+        # are set aside, checked in a second run, and added to the report separately.
+        uncounted: list[Subject] = []
+        report = run(
+            split_uncounted((subject for group in subject_groups for subject in group), uncounted),
+            *run_arguments,
+        )
+        report = with_uncounted(report, uncounted, *run_arguments)._replace(unread=tuple(unread))
     if config.baseline:
         from hadoctor.engine.baseline import load, without_known
 

@@ -121,6 +121,16 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     return results
 
 
+@contextmanager
+def rule_folders_loaded(folders: Iterable[str]) -> Iterator[list[SiteRule | Input]]:
+    """Loads the rules like `load_rule_folders`, and removes the site's services from the catalogue at the
+    end, as the same process may go on with other settings."""
+    try:
+        yield load_rule_folders(folders)
+    finally:
+        set_site_services(())
+
+
 def _rule_files(folder: Path) -> list[Path]:
     return [
         path

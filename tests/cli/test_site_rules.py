@@ -14,7 +14,8 @@ from tests.cli.test_baseline import report
 from tests.cli.test_settings import CONF, put, severities
 from tests.required import require
 
-MANUAL = (Path(__file__).parents[2] / "docs/site-rules.md").read_text()
+ROOT = Path(__file__).parents[2]
+MANUAL = (ROOT / "docs/site-rules.md").read_text()
 RULE = re.search(r"(?s)````python\n(.*?)````", MANUAL)[1]
 FILE = "ha-rules/acme001_token_below_policy.py"
 CHECK = "check . --config hadoctor.toml"
@@ -40,6 +41,16 @@ def test_as_in_the_manual(cli):
     assert "helpUri" not in described
     assert hadoctor.check(".", settings={"rules": ["ha-rules"], "select": ["ACME"]}).findings
     assert os.listdir("ha-rules") == [os.path.basename(FILE)]
+
+
+def test_the_services_of_a_site_count_only_for_the_call_that_names_them():
+    put("ha-rules/services.toml", '[web]\nagents = ["nginx"]\nunits = ["frontend"]\n')
+    saved = json.loads((ROOT / "fixtures/demo/before/n1.json").read_text())
+    saved["facts"]["UnitFiles"] = {"states": {"frontend.service": "enabled"}}
+    put("n1.json", json.dumps(saved))
+    settings = {"select": ["RES008"]}
+    assert hadoctor.check("n1.json", settings={**settings, "rules": ["ha-rules"]}).findings
+    assert not hadoctor.check("n1.json", settings=settings).findings
 
 
 def test_an_editor_accepts_their_codes_but_runs_nothing():
