@@ -15,6 +15,7 @@ import pytest
 from hypothesis import settings
 from hypothesis.internal.conjecture import providers
 
+from hadoctor.model.pacemaker.services import set_site_services
 from tests import quick
 from tests.extent import EVERYTHING, rounds
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
@@ -59,6 +60,13 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Reading thousands of tests only to leave them out would take a tenth of that time."""
     left_out = config.getoption("markexpr") == quick.MARKS and quick.marks(collection_path)
     return True if left_out else None
+
+
+@pytest.fixture(autouse=True)
+def without_site_services() -> Iterator[None]:
+    """A command keeps a site's services until its process ends, but tests run many commands in one."""
+    yield
+    set_site_services(())
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -17,17 +16,10 @@ from hadoctor.model.pacemaker.services import (
     fill_in,
     read_catalogue,
     service_of,
-    set_site_services,
 )
 from hadoctor.target import DEFAULTS
 
 SHOP = '[shop]\nagents = ["acme:shop"]\nbinary = ["/opt/shopd"]\ntest = ["{tester}", "-t"]\n'
-
-
-@pytest.fixture(autouse=True)
-def _no_site() -> Iterator[None]:
-    yield
-    set_site_services(())
 
 
 def service(agent: str, **parameters: str) -> ServiceEntry:
