@@ -2,22 +2,26 @@
 
 from __future__ import annotations
 
+import re
 from bisect import bisect_left
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeVar
 
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import ReplicaReport, ReplicaReports
 from hadoctor.model.cib.load import SHIPPED_SCHEMAS, first_release_with_schema, newest_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import MarkerAttribute, marker_attributes
 from hadoctor.scheduler.graph import record_transition
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import build_initial_cib, without_monitors
-from hadoctor.scheduler.transition import Transition
-from hadoctor.target import leading_release
+from hadoctor.scheduler.status import with_attribute
+from hadoctor.scheduler.transition import ClusterAction, Transition
+from hadoctor.target import DEFAULTS, leading_release
 
 MAX_TRANSITIONS = 8
 """Maximum number of consecutive transitions; more than three are rare."""
@@ -57,7 +61,17 @@ def settle(
     `event` and `options` are options of crm_simulate: `options` apply to every run, `event` only to the
     first. `steps` limits the number of transitions. With `quickly`, `record_transition` records the first
     transition from its graph, which is faster than crm_simulate. That transition has nearly all actions, and
-    they are then missing from the result's `actions`."""
+    they are then missing from the result's `actions`.
+
+    No agent runs in a simulation, so this sets the attributes of ocf:pacemaker:attribute after each
+    transition."""
+    markers = _markers_in(cib)
+
+    def run(current: bytes, *arguments: str) -> Transition:
+        transition = scheduler.run(current, *options, *arguments)
+        return transition._replace(cib=with_markers(transition.cib, markers, transition.actions))
+
+    quickly = quickly and not markers
     try:
         first = record_transition(*scheduler.plan(cib, *options, *event)) if quickly else None
     except TooSlowError:
@@ -67,13 +81,34 @@ def settle(
     if first is not None:
         remaining = settle(scheduler, first.cib, options=options, steps=MAX_TRANSITIONS - 1)
         return remaining._replace(fenced=remaining.fenced | first.fenced)
-    last = combined = scheduler.run(cib, *options, *event)
+    last = combined = run(cib, *event)
     for _ in range(steps - 1):
         if not last.actions or not last.finished:
             break
-        last = scheduler.run(last.cib, *options)
+        last = run(last.cib)
         combined = combined.followed_by(last)
     return combined._replace(finished=last.finished and not last.actions)
+
+
+def _markers_in(cib: bytes) -> dict[str, MarkerAttribute]:
+    # Few clusters use that agent, and reading a CIB takes longer than simulating it.
+    if not re.search(rb"""type\s*=\s*["']attribute["']""", cib):
+        return {}
+    pacemaker = pacemaker_of(NodeText("simulation", cib), DEFAULTS)
+    return marker_attributes(pacemaker) if pacemaker else {}
+
+
+def with_markers(
+    cib: bytes, markers: Mapping[str, MarkerAttribute], actions: Iterable[ClusterAction]
+) -> bytes:
+    """Returns the CIB with the node attributes that the agents of `markers` set during these actions."""
+    for task, resource, node, origin in actions:
+        if marker := markers.get(without_instance_number(resource)):
+            if origin:
+                cib = with_attribute(cib, origin, marker.name, marker.inactive_value)
+            value = marker.inactive_value if task == "stop" else marker.active_value
+            cib = with_attribute(cib, node, marker.name, value)
+    return cib
 
 
 # The input for questions to the scheduler: a CIB with a status.

@@ -15,7 +15,7 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Ticket
 from hadoctor.model.pacemaker.node_names import corosync_names, remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
+from hadoctor.model.pacemaker.placement import attribute_readers, marker_attributes, ping_resources
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element, Value
 from hadoctor.syntax.xml import render
@@ -81,7 +81,12 @@ def build_initial_cib(
     `cib` is the `<cib>` element, if the XML has one. `configuration`, if given, is written instead of
     `pacemaker.configuration`."""
     members = tuple(_members(pacemaker, corosync))
-    recorded = _recorded_attributes(cib)
+    # Nothing runs yet, so no resource has marked its node.
+    markers = {marker.name for marker in marker_attributes(pacemaker).values()}
+    recorded = {
+        node: {name: value for name, value in attributes.items() if name not in markers}
+        for node, attributes in _recorded_attributes(cib).items()
+    }
     known = {name for attributes in recorded.values() for name in attributes}
     online = tuple(member.name for member in members if member.online)
     defaults = _default_attributes(pacemaker, known)
@@ -301,10 +306,15 @@ def _assumptions(
         yield f"{'ticket' if len(tickets) == 1 else 'tickets'} {_format_names(tickets)} granted here"
     if known:
         yield "the node attributes in the CIB's status"
+    simulated = {
+        *defaults,
+        *known,
+        *(marker.name for marker in marker_attributes(pacemaker).values()),
+    }
     unknown = [
         name
         for name in attribute_readers(pacemaker)
-        if not name.startswith("#") and name not in defaults and name not in known
+        if not name.startswith("#") and name not in simulated
     ]
     if unknown:
         yield f"no node has the attribute {_format_names(unknown)}, which a rule uses"

@@ -547,6 +547,33 @@ def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:
     return by_attribute
 
 
+class MarkerAttribute(NamedTuple):
+    """The node attribute with which a resource of ocf:pacemaker:attribute marks the node where it runs."""
+
+    name: str
+    active_value: str
+    inactive_value: str
+
+
+def marker_attributes(pacemaker: Pacemaker) -> dict[str, MarkerAttribute]:
+    """Returns the attribute of each resource of ocf:pacemaker:attribute, by the resource's ID."""
+
+    def value(resource: Resource, parameter: str, default: str) -> str:
+        # The agent accepts an empty value.
+        setting = resource.param(parameter)
+        return setting_text(setting) if setting else default
+
+    return {
+        resource.id: MarkerAttribute(
+            setting_text(resource.param("name")) or f"opa-{resource.id}",
+            value(resource, "active_value", "1"),
+            value(resource, "inactive_value", "0"),
+        )
+        for resource in pacemaker.primitives
+        if is_agent(resource, "ocf:pacemaker:attribute")
+    }
+
+
 def attribute_readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
     """Returns the `<rule>` and `<expression>` elements by the node attribute that they read, except for
     attributes that the CIB sets permanently on a node."""

@@ -13,10 +13,8 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import score_attribute
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
-from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.placement import attribute_readers, marker_attributes, ping_resources
 from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import (
     ActiveNodes,
@@ -28,7 +26,7 @@ from hadoctor.scheduler.moves import (
     find_moves,
     find_stopped,
 )
-from hadoctor.scheduler.preview import MAX_TRANSITIONS, Situation, settle
+from hadoctor.scheduler.preview import Situation, settle
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.transition import Transition
 from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_after_loss
@@ -106,7 +104,7 @@ def predict_handover(
     pacemaker, cib = situation.pacemaker, situation.cib
     for node in nodes:
         cib = status.with_standby(cib, node)
-    emptied = after = _settle_with_attributes(scheduler, cib, pacemaker, cluster)
+    emptied = after = settle(scheduler, cib)
     before, left = (active_nodes(state, pacemaker) for state in (cluster, emptied.state))
     unmoved = frozenset(id_ for id_, place in left.items() if {*place.nodes} & {*nodes})
     offline = _with_nodes_offline(emptied.cib, nodes, quorate=quorate)
@@ -141,40 +139,12 @@ def predict_handover(
     )
 
 
-def _attribute_resources(pacemaker: Pacemaker) -> dict[Resource, str]:
-    """Returns the resources whose only job is to set a node attribute, with its name."""
-    return {
-        resource: setting_text(resource.param("name")) or f"opa-{resource.id}"
-        for resource in pacemaker.primitives
-        if is_agent(resource, "ocf:pacemaker:attribute")
-    }
-
-
-def _settle_with_attributes(
-    scheduler: Scheduler, cib: bytes, pacemaker: Pacemaker, before: ClusterState
-) -> Transition:
-    """Simulates until the cluster is idle, and sets the attributes that follow the moves of resources."""
-    combined = settle(scheduler, cib)
-    for _ in range(MAX_TRANSITIONS):
-        old, new = (active_nodes(state, pacemaker) for state in (before, combined.state))
-        cib = combined.cib
-        for resource, name in _attribute_resources(pacemaker).items():
-            left, taken = ({*places.get(resource.id, ActiveNodes()).nodes} for places in (old, new))
-            for node in sorted(left ^ taken):
-                setting = resource.param("active_value" if node in taken else "inactive_value")
-                value = setting_text(setting) if setting else str(int(node in taken))
-                cib = status.with_attribute(cib, node, name, value)
-        if cib == combined.cib:
-            return combined
-        before, combined = combined.state, combined.followed_by(settle(scheduler, cib))
-    return combined._replace(finished=False)
-
-
 def _unpredicted_attributes(pacemaker: Pacemaker, cluster: ClusterState) -> tuple[str, ...]:
     """Returns the attributes that rules read and that not all nodes have with the same value, except those
     that are simulated."""
     values = {(node, name): value for node, name, value in cluster.attributes}
-    simulated = {*_attribute_resources(pacemaker).values(), *ping_resources(pacemaker)}
+    markers = (marker.name for marker in marker_attributes(pacemaker).values())
+    simulated = {*markers, *ping_resources(pacemaker)}
     return tuple(
         name
         for name in sorted(attribute_readers(pacemaker).keys() - simulated)
@@ -197,6 +167,6 @@ def _moves_back(
     # A former primary returns as a replica, without its old promotion score.
     scores = (score_attribute(resource.id) for resource in situation.pacemaker.primitives)
     cib = status.without_attributes(emptied.cib, nodes, {status.STANDBY, *scores}.__contains__)
-    returned = _settle_with_attributes(scheduler, cib, situation.pacemaker, emptied.state)
+    returned = settle(scheduler, cib)
     moves = find_moves(emptied.state, returned.state, situation.pacemaker)
     return tuple(move for move in moves if move.origin)

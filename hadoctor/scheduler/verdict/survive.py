@@ -47,6 +47,7 @@ from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.placement import (
     attribute_readers,
     make_exclusion_test,
+    marker_attributes,
     ping_resources,
 )
 from hadoctor.model.pacemaker.relations import prerequisites
@@ -61,10 +62,10 @@ from hadoctor.scheduler.moves import (
     guest_node_name,
     state_after_loss,
 )
-from hadoctor.scheduler.preview import Situation, has_status, settle
+from hadoctor.scheduler.preview import Situation, has_status, settle, with_markers
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import InitialCib, build_initial_cib, without_monitors
-from hadoctor.scheduler.transition import Transition
+from hadoctor.scheduler.transition import ClusterAction, Transition
 from hadoctor.scheduler.verdict import Loss, Placement, Verdict
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml import render
@@ -179,11 +180,13 @@ class _LossSimulator:
         series = leading_release(version)[:2]
         # Record a successful start of each resource on the node where it runs now.
         started = [f"--op-inject={id_}_start_0@{node}=0" for id_, node in self.running]
+        starts = [ClusterAction("start", id_, node) for id_, node in self.running]
+        markers = marker_attributes(self.pacemaker)
         for schema in self.configuration.schemas:
             if series and schema in SCHEMA_NAMES and first_release_with_schema(schema)[:2] > series:
                 continue
             try:
-                return self._settle(initial.cib(schema), *started)
+                return self._settle(with_markers(initial.cib(schema), markers, starts), *started)
             except TooSlowError:
                 raise
             except SchedulerError as error:

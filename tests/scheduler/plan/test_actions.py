@@ -68,6 +68,15 @@ def test_a_new_ping_rule_stops_a_resource_until_the_agent_answers(plan):
     assert done.actions == ["start app n2", "start ping n1", "start ping n2", "stop app n2"]
 
 
+def test_a_resource_follows_the_attribute_of_one_that_moves(plan):
+    marked = (
+        "primitive flag ocf:pacemaker:attribute params name=live\nlocation flag-home flag 50: n2\n"
+        "location by-flag app rule -inf: not_defined live or live ne 1\n"
+    )
+    done = plan("crm resource ban flag n2\n", CLUSTER + marked)
+    assert done.actions == ["move app n2 n1", "move flag n2 n1"]
+
+
 def with_status(password, port="1"):
     """A resource that was started with the port 1 and the password `first-secret`."""
     return f"""\

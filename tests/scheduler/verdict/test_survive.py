@@ -51,6 +51,22 @@ def test_what_is_banned_from_the_other_node_stays_down_and_what_needs_it_too() -
     assert without("bob", judged(text)).survived
 
 
+MARKED = "primitive flag ocf:pacemaker:attribute params name=live\nlocation home flag 100: alice\n"
+
+
+def test_a_resource_follows_the_attribute_of_another() -> None:
+    rule = "location by-flag site rule -inf: not_defined live or live ne 1\n"
+    verdict = judged(TWO + GROUP + FENCED + MARKED + rule)
+    assert verdict.always_down == ()
+    assert {move.resource for move in without("alice", verdict).moves} == {"flag", "site"}
+    assert not [text for text in verdict.assumed if "live" in text]
+
+
+def test_a_resource_that_avoids_an_attribute_needs_a_second_node() -> None:
+    verdict = judged(TWO + GROUP + FENCED + MARKED + "location by-flag site rule -inf: live eq 1\n")
+    assert [list(down(loss)) for loss in verdict.losses] == [["site"], ["site"]]
+
+
 def test_what_is_banned_everywhere_never_starts() -> None:
     text = THREE + GROUP + FENCED + "primitive x Dummy\n"
     text += "".join(f"location no-{name} x -inf: {name}\n" for name in ("alice", "bob", "carol"))

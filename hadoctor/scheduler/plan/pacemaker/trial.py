@@ -14,7 +14,7 @@ from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker import relations, values
 from hadoctor.model.pacemaker.constraints import Colocation, Order
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import ping_resources
+from hadoctor.model.pacemaker.placement import marker_attributes, ping_resources
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.versions import ObjectPart, apply_parts, config_objects, with_unique_ids
 from hadoctor.scheduler.graph import GraphAction, NodesByResource, predict_transition, read_graph
@@ -273,6 +273,7 @@ _STARTING_KINDS = (
     ActionKind.MIGRATE,
     ActionKind.RELOAD,
 )
+_STOPPING_KINDS = (ActionKind.STOP, ActionKind.RESTART, ActionKind.MOVE, ActionKind.MIGRATE)
 
 
 class Reaction(NamedTuple):
@@ -395,7 +396,11 @@ def _imitate_agents(
     old_pings, new_pings = (
         {writer.id: name for name, writer in ping_resources(model).items()} for model in (old, new)
     )
+    old_markers, new_markers = marker_attributes(old), marker_attributes(new)
     for kind, name, node, _ in actions:
+        marker = old_markers.get(without_instance_number(name))
+        if marker and kind in _STOPPING_KINDS:
+            status.set_attribute(node, marker.name, marker.inactive_value)
         if kind in (ActionKind.STOP, ActionKind.MOVE):
             status.set_attribute(node, f"master-{name}", None)
         if kind in (ActionKind.STOP, ActionKind.MOVE, ActionKind.RESTART) and name in old_pings:
@@ -406,6 +411,8 @@ def _imitate_agents(
             continue
         if kind in _STARTING_KINDS:
             status.record_restart_parameters([resource], destination or node)
+        if kind in _STARTING_KINDS and (marker := new_markers.get(resource.id)):
+            status.set_attribute(destination or node, marker.name, marker.active_value)
         if kind in _STARTING_KINDS and name in new_pings:
             status.set_attribute(
                 destination or node, new_pings[name], str(full_ping_score(resource))
