@@ -14,10 +14,12 @@ from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.diagnosis.reboot import ExaminedNode, Reboot, conditions_of, predict_reboot
 from hadoctor.facts import Facts
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.facts.node.applications import Drbd, Need, NeedKind, Readiness, start_obstacles
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.firewall import Firewall, RunningServices
 from hadoctor.facts.node.replication import (
     POSTGRESQL_KINDS,
     ReplicaReports,
@@ -361,6 +363,7 @@ class _StopJudge:
     def _check_nodes(self, change: ResourceChange) -> ResourceChange:
         """Returns a change with what keeps its nodes from running the resource."""
         id_, running = change.resource, self.handover.before[change.resource].nodes
+        working = self.handover.before[id_].promoted or running
         obstacles, unknown, unchecked, doubts = [], [], [], []
         for name in change.nodes:
             readiness = self._node(name).fact(Readiness)
@@ -375,6 +378,7 @@ class _StopJudge:
                 if active is None and name not in running:
                     source = self._node(running[0])
                     unknown.append(f"what '{id_}' needs on {source.name}: {source.why_unexamined}")
+                unchecked += self._uncompared(id_, working[0], name)
                 is_started = change.action != "promote" or name not in running
                 for _, _, need, _ in start_obstacles(id_, readiness, active):
                     if (
@@ -389,13 +393,29 @@ class _StopJudge:
                         obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
-        working = self.handover.before[id_].promoted or running
         return change._replace(
             obstacles=tuple(obstacles),
             unknown=tuple(unknown),
             unchecked=tuple(unchecked),
             doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
         )
+
+    def _uncompared(self, id_: str, source: str, target: str) -> Iterator[str]:
+        """Yields what could not be compared between the node that serves a resource and its next one. No
+        finding about that is no evidence that they agree."""
+        if source == target:
+            return
+        for name in (target, source):
+            settings = (self._node(name).fact(Readiness) or Readiness()).settings.get(id_)
+            if settings and settings.unread:
+                yield f"the settings of '{id_}': {settings.unread[0]} could not be read on {name}"
+                break
+        facts = self._node(target).facts
+        for service in (self._node(source).fact(RunningServices) or RunningServices()).services:
+            if service.resource == id_ and (
+                why := service.why_access_unknown(facts.get(Firewall), facts.get(Interfaces))
+            ):
+                yield f"whether the firewall of {target} accepts the clients of '{id_}': {why}"
 
     def _findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
         """Yields the findings of all nodes that have this kind of data, with that data."""

@@ -54,7 +54,6 @@ from hadoctor.facts.node.firewall import (
 )
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, verdict
 from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources
 from hadoctor.model.firewall.ruleset import RuleSet
@@ -125,9 +124,9 @@ def _narrower_port(
     service: RunningService, active: Peer, standby: Peer, peers: Peers, rules_of: _RuleParser
 ) -> ClosedPort | None:
     """Returns the main port of a service if the standby blocks a client that the active node accepts."""
-    address = parse(service.addresses[0]) if service.addresses else None
-    if not isinstance(address, Literal) or not (ports := service.ports_at(service.addresses[0])):
+    if service.endpoint is None:
         return None
+    address, port = service.endpoint
     # For both nodes, the rules and the interface on which clients arrive.
     firewalls = []
     for peer in (active, standby):
@@ -142,12 +141,11 @@ def _narrower_port(
     # Sources that only the standby names are not tried: it bans them on purpose, as fail2ban does.
     for source in client_sources(firewalls[0][0], address.family):
         on_active, on_standby = (
-            verdict(rules, client_packet(source, address, ports[0], name))
-            for rules, name in firewalls
+            verdict(rules, client_packet(source, address, port, name)) for rules, name in firewalls
         )
         is_client = not (source in of_nodes or source.loopback or source.multicast)
         if is_client and isinstance(on_active, Allowed) and isinstance(on_standby, Blocked):
-            return ClosedPort(address, ports[0], on_standby.rule, False, False)
+            return ClosedPort(address, port, on_standby.rule, False, False)
     return None
 
 

@@ -135,6 +135,7 @@ def saved(plan):
 
 
 DAEMONS = [{"name": name, "pid": 9} for name in ("corosync", "sbd")]
+QUEUED = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p tcp -m tcp --dport 80 -j NFQUEUE\nCOMMIT\n"
 DISKLESS = {
     "name": "r0",
     "role": "Primary",
@@ -149,6 +150,7 @@ class TestSavedFacts:
         stop = saved()
         assert (stop["answer"], stop["reboot"][0]["comes_back"]) == ("moves", True)
         assert {change["can_take_over"] for change in stop["resources"]} == {True}
+        assert "firewall" not in str(stop["not_checked"])
 
     @pytest.mark.parametrize(
         ("edits", "text"),
@@ -199,6 +201,20 @@ class TestSavedFacts:
         failing = {"Readiness": {"needs": {"nginx": [test]}}}
         stop = saved(n1=failing, n2=failing)
         assert (stop["answer"], "dlopen" in stop["unknown"][0]) == ("unknown", True)
+
+    @pytest.mark.parametrize(
+        ("facts", "text"),
+        [
+            ({"Firewall": {"unknown": "needs root"}}, "clients of 'nginx': needs root"),
+            ({"Firewall": {"iptables": QUEUED}}, "firewall of n2 accepts the clients of 'nginx'"),
+            (
+                {"Readiness": {"settings": {"nginx": {"unread": ["/etc/nginx/site.conf"]}}}},
+                "/etc/nginx/site.conf could not be read on n2",
+            ),
+        ],
+    )
+    def test_what_could_not_be_compared_is_named(self, saved, facts, text):
+        assert text in str(saved(n2=facts)["not_checked"])
 
     def test_a_busy_cluster_has_no_answer(self, saved):
         assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"

@@ -25,8 +25,9 @@ from hadoctor.facts.node.traffic import Listener
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables, nft
+from hadoctor.model.firewall.evaluate import Undecided, verdict
 from hadoctor.model.firewall.managers import Zone
-from hadoctor.model.firewall.obstacles import ClosedPort, closed_port
+from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources, closed_port
 from hadoctor.model.firewall.packets import Host
 from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
 
@@ -331,6 +332,32 @@ class RunningService(NamedTuple):
             if listener.protocol == protocol and listener.address in bound
         }
         return sorted(ports, key=lambda port: (port not in (*self.usual_ports, *WEB_PORTS), port))
+
+    @property
+    def endpoint(self) -> tuple[Literal, int] | None:
+        """Returns the floating IP and the TCP port at which clients reach it, if it has them."""
+        address = parse(self.addresses[0]) if self.addresses else None
+        if isinstance(address, Literal) and (ports := self.ports_at(self.addresses[0])):
+            return address, ports[0]
+        return None
+
+    def why_access_unknown(
+        self, firewall: Firewall | Unknown, interfaces: Interfaces | Unknown
+    ) -> str:
+        """Returns why it cannot be told whether a node with this firewall accepts clients at the service's
+        endpoint; empty if it can, or if there is no endpoint."""
+        if self.endpoint is None:
+            return ""
+        address, port = self.endpoint
+        if isinstance(firewall, Unknown):
+            return firewall.why
+        near = () if isinstance(interfaces, Unknown) else interfaces.in_network_of(address)
+        rules, interface = firewall.rules(), next((own.interface for own in near), "")
+        verdicts = (
+            verdict(rules, client_packet(source, address, port, interface))
+            for source in client_sources(rules, address.family)
+        )
+        return next((result.why for result in verdicts if isinstance(result, Undecided)), "")
 
 
 @never_compared
