@@ -27,6 +27,7 @@ from hadoctor.diagnosis.graph import PEER_SYMPTOMS, causal_role
 from hadoctor.diagnosis.history.incident import ROUNDING_ERROR
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
+from hadoctor.facts.invariants import Breach
 from hadoctor.facts.node.changes import (
     Change,
     Changes,
@@ -108,6 +109,8 @@ class _Problem(NamedTuple):
     """The nodes that the diagnosis holds responsible."""
     nodes: frozenset[str]
     """The nodes on which the cause must be; empty if it can be anywhere."""
+    age: float
+    """Seconds since the problem last occurred; 0 if it lasts."""
 
 
 class _SuspectChange(NamedTuple):
@@ -195,7 +198,7 @@ class SuspectFinder:
         """Yields the changes on all nodes that may have caused `problem`."""
         for node, onset in self._onsets(problem):
             is_involved = not problem.nodes or node.name in problem.nodes
-            until = onset.time if onset else node.fact.now
+            until = onset.time if onset else node.fact.now - problem.age
             # A change before this time is not recent, and corosync has started and worked since.
             proven_before = min(
                 _last_good_start(node.fact.changes, onset), until - UNEXPLAINED_WINDOW
@@ -247,6 +250,7 @@ class SuspectFinder:
             explained,
             cause.finding.on,
             frozenset() if anywhere else nodes,
+            finding.data.age if isinstance(finding.data, Breach) else 0.0,
         )
 
     def _is_among(self, name: str, nodes: Sequence[str]) -> bool:

@@ -72,6 +72,8 @@ class Breach(NamedTuple):
     """A finding that shows or causes one of these conditions makes a separate finding unnecessary."""
     about: tuple[Thing, ...] = ()
     severity: Severity = Severity.ERROR
+    age: float = 0.0
+    """For a series of failures, the seconds since the last one."""
 
 
 class Observation(NamedTuple):
@@ -558,6 +560,7 @@ def _failing_resources(facts: Facts) -> Results:
                 Condition.RESOURCE_FAULTY,
                 resources(item.id),
                 Severity.WARNING,
+                age,
             )
 
 
@@ -602,6 +605,7 @@ def _failing_nodes(facts: Facts) -> Results:
                 explained_by | _NODE_GONE | Condition.FENCED,
                 (node(entry.name),),
                 Severity.WARNING,
+                age,
             )
     # The current period of the log begins with corosync's last start, so it would hide earlier crashes.
     kills = [event for event in log.events_between(log.now - 3600) if event.kind == "killed"]
@@ -612,7 +616,8 @@ def _failing_nodes(facts: Facts) -> Results:
         if times >= MIN_FAILURES:
             text = f"{name} has crashed or was killed {times} times, the last time {ago(age)}"
             command = sh("journalctl -u {}", name)
-            yield Breach(text, command, _STACK_DOWN | Condition.DAEMON_KILLED, (), Severity.WARNING)
+            explained_by = _STACK_DOWN | Condition.DAEMON_KILLED
+            yield Breach(text, command, explained_by, (), Severity.WARNING, age)
 
 
 class _Check(NamedTuple):

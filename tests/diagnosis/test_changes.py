@@ -9,6 +9,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.changes import with_changes
 from hadoctor.engine import Cause
+from hadoctor.facts.invariants import Breach
 from hadoctor.facts.node.changes import (
     Change,
     Changes,
@@ -65,6 +66,13 @@ def test_the_closest_change_before_the_onset_comes_first():
         "/etc/hosts was edited 40 s before n2 went missing",
         "/etc/nftables.conf was edited 5 min before n2 went missing",
     ]
+
+
+def test_a_change_after_the_last_of_several_failures_is_no_suspect():
+    series = found("RUN416", *thing.resources("db"))
+    series = series._replace(finding=series.finding._replace(data=Breach("", "", age=300)))
+    assert leads(Cause(series), edit("/etc/db.conf", 20, "db"), onsets=())
+    assert not leads(Cause(series), edit("/etc/db.conf", -20, "db"), onsets=())
 
 
 def test_an_old_edit_counts_if_a_restart_has_just_applied_it():
