@@ -350,7 +350,7 @@ def _write_files(
         files, into, secret=secret, input_name=DESCRIPTION_FILE if is_input else None, key=authkey
     ):
         print(line)
-    print_text(f"{len(files)} files written to {into}; next steps: README.md there")
+    print_text(f"files written to {into}; next steps: README.md there")
 
 
 def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
