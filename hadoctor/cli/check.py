@@ -62,7 +62,7 @@ from hadoctor.facts.subject import SCOPES, Input, Subject
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
-from hadoctor.util.package_data import read_text
+from hadoctor.util.compat import read_text
 
 if TYPE_CHECKING:
     from hadoctor.cli.apply_fixes import Fixer

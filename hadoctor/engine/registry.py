@@ -22,7 +22,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.subject import COROSYNC, SCOPES, Input
 from hadoctor.finding import Reported
 from hadoctor.rule import Rule, Selector, group_code
-from hadoctor.util.package_data import is_zipped, list_folder, read_text
+from hadoctor.util.compat import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
 """Held while a rule's module is imported. Plans for several nodes are made in parallel threads, and no

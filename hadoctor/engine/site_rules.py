@@ -39,10 +39,9 @@ from hadoctor.model.pacemaker.services import (
 )
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.source import Span
-from hadoctor.util.compat import decode_text
+from hadoctor.util.compat import decode_text, read_text
 from hadoctor.util.files import why_open_to_others
 from hadoctor.util.formats import RULE, TRUSTED
-from hadoctor.util.package_data import read_text
 
 # Imports site rules.
 

@@ -47,8 +47,8 @@ from hadoctor.model.pacemaker.services import catalogue_entry
 from hadoctor.repair.disk import digest
 from hadoctor.source import Source
 from hadoctor.target import Targets
+from hadoctor.util.compat import read_text
 from hadoctor.util.formats import FOLDER, SETTINGS
-from hadoctor.util.package_data import read_text
 
 
 class Generated(NamedTuple):

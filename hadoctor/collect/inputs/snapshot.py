@@ -24,8 +24,8 @@ from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source, decode_for_display
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.compat import list_folder
 from hadoctor.util.formats import FACTS
-from hadoctor.util.package_data import list_folder
 from hadoctor.util.secrets import Masks, mask_secrets, mentions_secret
 
 _T = TypeVar("_T")

@@ -17,8 +17,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, DirectWorld, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.util.compat import is_out_of_memory
-from hadoctor.util.package_data import list_folder, read_text
+from hadoctor.util.compat import is_out_of_memory, list_folder, read_text
 
 # Runs all probes in parallel, which takes little longer than the slowest probe.
 #

@@ -19,8 +19,8 @@ from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.compat import read_text
 from hadoctor.util.formats import FACTS
-from hadoctor.util.package_data import read_text
 
 # The examples of a rule: those on its page, and its cases in `cases/<CODE>.md`.
 #

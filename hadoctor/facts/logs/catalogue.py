@@ -19,7 +19,7 @@ from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.scan import SAMPLE
 from hadoctor.facts.logs.unread import CLUSTER_CLUES, TROUBLE_CLUES
 from hadoctor.phrase import listed
-from hadoctor.util.package_data import list_folder, read_text
+from hadoctor.util.compat import list_folder, read_text
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.records import SearchKey

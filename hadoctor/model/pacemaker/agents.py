@@ -19,7 +19,7 @@ from types import MappingProxyType
 from typing import Literal, NamedTuple
 
 from hadoctor.source import suggest
-from hadoctor.util.package_data import list_folder, read_text
+from hadoctor.util.compat import list_folder, read_text
 
 SOURCE_PACKAGES = (
     "resource-agents 1:4.12.0-2, pacemaker 2.1.5-1+deb12u1, fence-agents 4.12.1-1 and others"

@@ -23,8 +23,7 @@ from hadoctor.model.pacemaker.relations import constraint_pairs, make_name_resol
 from hadoctor.model.pacemaker.resources import AgentSpec, Resource
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
-from hadoctor.util.compat import parse_toml
-from hadoctor.util.package_data import read_text
+from hadoctor.util.compat import parse_toml, read_text
 
 # The catalogue of services: the built-in services.toml, and the entries that a site (the user's organization)
 # adds for its own services.

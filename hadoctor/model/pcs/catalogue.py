@@ -20,7 +20,7 @@ from hadoctor.source import suggest
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import Invocation, Word
 from hadoctor.target import Target, release
-from hadoctor.util.package_data import read_text
+from hadoctor.util.compat import read_text
 from hadoctor.util.secrets import mentions_secret
 
 CommandName = tuple[str, ...]

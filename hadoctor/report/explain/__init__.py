@@ -29,8 +29,7 @@ from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
 from hadoctor.model.reload import describe_needs
 from hadoctor.source import suggest
 from hadoctor.target import PACEMAKER_TARGETS, TARGETS, release_range
-from hadoctor.util.compat import tomllib
-from hadoctor.util.package_data import list_folder, read_text
+from hadoctor.util.compat import list_folder, read_text, tomllib
 
 _MIN_PREFIX = 5
 """The minimum length of a prefix from which a word is suggested."""
