@@ -15,15 +15,13 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.command import sh
 from hadoctor.defect import DifferingSettings, ShortStopTimeout
+from hadoctor.diagnosis.takeover import examined_nodes, matching_node, pacemaker_name
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import ReplicaReports
-from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.subject import PACEMAKER, PEERS, Subject
-from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ForecastPart
 from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT
@@ -31,8 +29,7 @@ from hadoctor.scheduler.preview import has_status
 from hadoctor.scheduler.simulate import SchedulerError
 
 if TYPE_CHECKING:
-    from hadoctor.collect.snapshots import Member, Snapshots
-    from hadoctor.diagnosis.reboot import ExaminedNode
+    from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.diagnosis.stop import StopPlan
 
@@ -130,7 +127,7 @@ def answer_stop(
             state = cluster.state() or scheduler.current_state(situation.cib)[0]
             if not has_status(cluster.file):
                 state = state._replace(dc=state.nodes[0].name, quorate=True)
-            nodes = _examined_nodes(diagnosis, state) if diagnosis else {}
+            nodes = examined_nodes(diagnosis, state) if diagnosis else {}
             aliases = _aliases(diagnosis.snapshots, state, on) if diagnosis else {}
             leaving = [
                 *dict.fromkeys(node for name in names for node in _resolve(name, state, aliases))
@@ -190,41 +187,9 @@ def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
         yield view if isinstance(view, Unknown) else view._replace(live=snapshots.live, route=route)
 
 
-def _examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, ExaminedNode]:
-    from hadoctor.diagnosis.reboot import ExaminedNode
-
-    snapshots = diagnosis.snapshots
-    why = "the input does not show the host"
-    if snapshots.live:
-        why = "that needs --all" if snapshots.is_local_only else "it was not examined"
-    reasons = {node.name: why for node in state.nodes}
-    for host in snapshots.unreachable:
-        reasons[_match(host.name, state) or host.name] = f"it cannot be reached ({host.why})"
-    nodes = {name: ExaminedNode(name, Facts({}), (), reason) for name, reason in reasons.items()}
-    for member in snapshots.members:
-        findings = tuple(
-            reported
-            for reported in diagnosis.report.findings
-            if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
-        )
-        name, readiness = _pacemaker_name(member, state), member.facts.get(Readiness)
-        has_failed = snapshots.node_results and isinstance(readiness, Unknown)
-        reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
-        nodes[name] = ExaminedNode(name, member.facts, findings, reason)
-    return nodes
-
-
-def _pacemaker_name(member: Member, state: ClusterState) -> str:
-    """Returns Pacemaker's name for a host. The node ID only counts if the host's name says nothing, as a
-    corosync with the wrong file claims the ID of another node."""
-    running = member.facts.get(RunningMap)
-    by_id = state.name_of(running.local_nodeid) if isinstance(running, RunningMap) else None
-    return _match(member.name, state) or by_id or member.name
-
-
 def _aliases(snapshots: Snapshots, state: ClusterState, on: Sequence[str] | None) -> dict[str, str]:
     """Returns Pacemaker's name for each host, and for `THIS_NODE` if the command line singles one out."""
-    aliases = {member.name: _pacemaker_name(member, state) for member in snapshots.members}
+    aliases = {member.name: pacemaker_name(member, state) for member in snapshots.members}
     if on:
         results = snapshots.node_results
         here = [
@@ -238,26 +203,15 @@ def _aliases(snapshots: Snapshots, state: ClusterState, on: Sequence[str] | None
     return aliases | ({THIS_NODE: aliases[here[0]]} if is_known else {})
 
 
-def _match(name: str, state: ClusterState) -> str:
-    """Returns the only node with this name, with or without its domain; empty if there is none."""
-    names, wanted = [node.name for node in state.nodes], name.lower()
-    matches = [node for node in names if node.lower() == wanted] or [
-        node
-        for node in names
-        if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
-    ]
-    return matches[0] if len(matches) == 1 else ""
-
-
 def _resolve(name: str, state: ClusterState, aliases: Mapping[str, str]) -> list[str]:
     members = [node.name for node in state.nodes if node.type == "member"]
     if name == ALL_NODES:
         return members
-    node = _match(name, state) or aliases.get(name, "")
+    node = matching_node(name, state) or aliases.get(name, "")
     if node in members:
         return [node]
     if name == THIS_NODE:
         fail(f"name the node with --stop NODE; the cluster has {listed(members)}", Exit.INPUT)
-    if _match(name, state):
+    if matching_node(name, state):
         fail(f"{node} is a remote or guest node, whose stop cannot be predicted", Exit.INPUT)
     return fail(f"there is no node {name!r}; the cluster has {listed(members)}", Exit.INPUT)

@@ -10,5 +10,7 @@
 * `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
   nodes or saved facts, which `compare` finds. It also lists the nodes that are out of service on purpose.
 * `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.
+* `takeover` says whether the remaining nodes can serve the resources of others.
+* `stop` says whether nodes may be stopped, and `reboot` whether they would come back.
 * `monitoring` says whether the cluster is ready after planned work, and would survive the loss of a node.
 * `history/` reconstructs past incidents from the logs."""

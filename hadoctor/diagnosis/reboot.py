@@ -6,13 +6,14 @@ of corosync. Rules that find such a difference say so with a condition."""
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from hadoctor.collect.probe.isolation import is_below
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.takeover import ExaminedNode, conditions_of, with_code
 from hadoctor.engine.registry import rule_of
-from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.applications import Readiness, start_obstacles
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnits
 from hadoctor.facts.node.host import NextBoot
@@ -26,7 +27,6 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import mount_points
 from hadoctor.model.reload import Requires
 
-T = TypeVar("T")
 _DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
 _ISOLATED = Condition.CUT_OFF | Condition.PACKETS_REJECTED | Condition.CUT_OFF_AT_BOOT
 _NEEDED_FACTS: dict[type, str] = {
@@ -36,23 +36,6 @@ _NEEDED_FACTS: dict[type, str] = {
     NextBoot: "its addresses and mounts",
     Corosync: "its corosync.conf",
 }
-
-
-class ExaminedNode(NamedTuple):
-    """A node with its facts, and the warnings and errors that were found on it."""
-
-    name: str
-    facts: Facts
-    findings: tuple[Reported, ...] = ()
-    why_unexamined: str = "the input does not show the host"
-    """The reason to give if a fact is missing."""
-
-    def fact(self, kind: type[T]) -> T | None:
-        known = self.facts.get(kind)
-        return None if isinstance(known, Unknown) else known
-
-    def quote(self, reported: Reported) -> str:
-        return f"on {self.name}, {_with_code(reported)}"
 
 
 class Reboot(NamedTuple):
@@ -75,12 +58,6 @@ class Reboot(NamedTuple):
         return None if self.doubts or self.unchecked else True
 
 
-def conditions_of(reported: Reported) -> Condition:
-    """Returns all that a finding shows, causes or finds."""
-    role, rule = causal_role(reported), rule_of(reported.code)
-    return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
-
-
 def predict_reboot(
     node: ExaminedNode, peers: Sequence[ExaminedNode], pacemaker: Pacemaker
 ) -> Reboot:
@@ -94,7 +71,7 @@ def predict_reboot(
         [],
     )
     for reported in node.findings:
-        conditions, text = conditions_of(reported), _with_code(reported)
+        conditions, text = conditions_of(reported), with_code(reported)
         is_error = reported.severity is Severity.ERROR
         # A daemon that is merely stopped now starts at boot, so only the causes count.
         causes = causal_role(reported).causes if is_error else Condition.NONE
@@ -120,10 +97,6 @@ def predict_reboot(
     obstacles = dict.fromkeys((*stopped, *isolated, *_host_obstacles(node)))
     unchecked = dict.fromkeys(_unchecked(node))
     return Reboot(node.name, *map(tuple, (obstacles, doubts, unchecked, dangers, notes)))
-
-
-def _with_code(reported: Reported) -> str:
-    return f"{reported.finding.message} ({reported.code})"
 
 
 def _stops_corosync(reported: Reported) -> bool:

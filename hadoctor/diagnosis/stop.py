@@ -7,29 +7,32 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import IntEnum
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, ShortStopTimeout
-from hadoctor.diagnosis.reboot import ExaminedNode, Reboot, conditions_of, predict_reboot
+from hadoctor.diagnosis.reboot import Reboot, predict_reboot
+from hadoctor.diagnosis.takeover import (
+    ExaminedNode,
+    ResourceChange,
+    TakeoverJudge,
+    added_nodes,
+    conditions_of,
+    unless_intended,
+)
 from hadoctor.facts import Facts
-from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.invariants import Health, Invariant
-from hadoctor.facts.node.applications import Drbd, Need, NeedKind, Readiness, start_obstacles
+from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import SbdDisks
-from hadoctor.facts.node.firewall import Firewall, RunningServices
 from hadoctor.facts.node.replication import (
-    POSTGRESQL_KINDS,
-    ReplicaReports,
-    Replications,
     why_not_rejoining,
 )
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.facts.node.services import Services, Stack, unit_of
 from hadoctor.facts.node.shell import Shell
-from hadoctor.finding import Reported, Severity
+from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.fencing import FencingPredictor
@@ -41,9 +44,7 @@ from hadoctor.scheduler.plan.stop import predict_handover, quorum_after_stop, wi
 from hadoctor.scheduler.preview import Situation
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_assumption
-from hadoctor.thing import ThingKind
 
-T = TypeVar("T")
 WAIT_SECONDS = 600
 """The limit of the waits among the printed commands."""
 _STACK_FAILS = (
@@ -60,31 +61,6 @@ class StopAnswer(IntEnum):
     """Yes, but resources move or restart, with a short outage."""
     UNKNOWN = 2
     UNSAFE = 3
-
-
-class ResourceChange(NamedTuple):
-    """What a stop does to a primitive or bundle."""
-
-    resource: str
-    action: str
-    """move, promote, restart, down, unmanaged, or continue for a clone that only loses an instance."""
-    nodes: tuple[str, ...] = ()
-    """The nodes that take over, or on which it goes on running."""
-    obstacles: tuple[str, ...] = ()
-    """Why it would not work there."""
-    unknown: tuple[str, ...] = ()
-    """Why that cannot be told."""
-    unchecked: tuple[str, ...] = ()
-    """The parts of the check that are impossible before the move."""
-    replica_current: bool | None = None
-    doubts: tuple[str, ...] = ()
-    """Signs that the move may fail."""
-
-    @property
-    def can_take_over(self) -> bool | None:
-        if self.obstacles or not self.nodes:
-            return False
-        return None if self.unknown or self.doubts else True
 
 
 class StopCommand(NamedTuple):
@@ -216,15 +192,21 @@ class _StopJudge:
         self.handover = predict_handover(
             scheduler, cluster.situation, self.state, leaving, quorate=self.keeps_running
         )
-        replications = cluster.facts.get(Replications)
-        self.replications = replications.by_id if isinstance(replications, Replications) else {}
+        self.takeover = TakeoverJudge(
+            self.pacemaker,
+            self.state,
+            cluster.facts,
+            cluster.nodes,
+            leaving,
+            self.handover.before,
+            self.handover.after,
+        )
+        self.replications = self.takeover.replications
         votes = cluster.facts.get(QuorumState)
         self.votes = votes if isinstance(votes, QuorumState) else None
 
     def plan(self) -> StopPlan:
-        changes = tuple(
-            map(self._check_writes, filter(None, map(self._change, self.handover.before)))
-        )
+        changes = tuple(filter(None, map(self._change, self.handover.before)))
         reboots = tuple(map(self._reboot, self.leaving))
         fencing_lost = [*self._fencing_lost()]
         elections = [*self._elections()]
@@ -245,11 +227,11 @@ class _StopJudge:
             )
         doubts = [why for change in changes for why in change.doubts]
         stopping = {change.resource for change in changes}
-        for reported, timeout in self._findings_with(ShortStopTimeout):
+        for reported, timeout in self.takeover.findings_with(ShortStopTimeout):
             if stopping.isdisjoint(timeout.resources):
                 continue
             if timeout.is_cut_down:
-                doubts.append(f"a stop may time out: {_unless_intended(reported)}")
+                doubts.append(f"a stop may time out: {unless_intended(reported)}")
             else:
                 unchecked.append(f"whether all stops finish in time: {reported.finding.message}")
         if self.cluster.live and self.votes is None:
@@ -274,9 +256,6 @@ class _StopJudge:
     def _property(self, name: str) -> str:
         return setting_text(self.pacemaker.property(name))
 
-    def _node(self, name: str) -> ExaminedNode:
-        return self.cluster.nodes.get(name) or ExaminedNode(name, Facts({}))
-
     def _cluster_objections(self) -> Iterator[str]:
         if not self.staying:
             yield "no other node is online"
@@ -289,7 +268,7 @@ class _StopJudge:
 
     def _node_objections(self, name: str) -> Iterator[str]:
         """Yields what would make a node hang, reset itself or get fenced."""
-        node = self._node(name)
+        node = self.takeover.node(name)
         for reported in node.findings:
             if reported.severity is Severity.ERROR and conditions_of(reported) & _STACK_FAILS:
                 yield node.quote(reported)
@@ -333,170 +312,13 @@ class _StopJudge:
             return None
         if id_ in handover.unmoved or id_ in handover.stopped:
             change = ResourceChange(id_, "unmanaged" if id_ in handover.unmoved else "down")
-            is_stale = handover.stopped.get(id_) and any(self._stale_replicas(id_))
+            is_stale = handover.stopped.get(id_) and any(self.takeover.stale_replicas(id_))
             return change._replace(replica_current=False) if is_stale else change
-        if old.promoted and (promoted := _added(old.promoted, new.promoted)):
-            return self._check_replicas(self._check_nodes(ResourceChange(id_, "promote", promoted)))
-        if gained := _added(old.nodes, new.nodes):
-            if boolean(self._property("shutdown-lock")):
-                return ResourceChange(id_, "down")
-            return self._check_nodes(ResourceChange(id_, "move", gained))
-        if id_ in handover.restarted:
-            return self._check_nodes(ResourceChange(id_, "restart", new.nodes))
-        if not _added(new.nodes, old.nodes):
-            return None
-        # A clone goes on if one of its remaining instances works.
-        faults = [[*self._faults(id_, name)] for name in new.nodes]
-        change = ResourceChange(id_, "continue", new.nodes, tuple(faults[0] * all(faults)))
-        # Its clients follow the addresses that move, and then reach another instance.
-        reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
-        compared = (*_added(new.nodes, old.nodes), *reached)
-        return change._replace(doubts=tuple(self._differences(id_, *compared) if reached else ()))
-
-    def _gains_resources(self, name: str) -> bool:
-        return any(
-            name in _added(self.handover.before.get(id_, ActiveNodes()).nodes, place.nodes)
-            for id_, place in self.handover.after.items()
-            if not self.pacemaker.resources[id_].is_fencing
-        )
-
-    def _check_nodes(self, change: ResourceChange) -> ResourceChange:
-        """Returns a change with what keeps its nodes from running the resource."""
-        id_, running = change.resource, self.handover.before[change.resource].nodes
-        working = self.handover.before[id_].promoted or running
-        obstacles, unknown, unchecked, doubts = [], [], [], []
-        for name in change.nodes:
-            readiness = self._node(name).fact(Readiness)
-            is_member = any(member.name == name for member in self.members)
-            if not is_member or self.pacemaker.resources[id_].outermost.kind == "bundle":
-                unchecked.append(f"what '{id_}' needs in its container or on the remote node")
-            elif readiness is None or id_ not in readiness.needs:
-                unknown.append(f"whether {name} can take over: {self._node(name).why_unexamined}")
-            else:
-                others = (self._node(other).fact(Readiness) for other in running if other != name)
-                active = None if name in running else next(filter(None, others), None)
-                if active is None and name not in running:
-                    source = self._node(running[0])
-                    unknown.append(f"what '{id_}' needs on {source.name}: {source.why_unexamined}")
-                unchecked += self._uncompared(id_, working[0], name)
-                is_started = change.action != "promote" or name not in running
-                for _, _, need, _ in start_obstacles(id_, readiness, active):
-                    if (
-                        need.unchecked
-                        and is_started
-                        and _is_rejected(need, id_, active or readiness)
-                    ):
-                        doubts.append(f"'{id_}' may not start on {name}: {need.description}")
-                    elif need.unchecked and is_started:
-                        unchecked.append(f"the test of '{id_}' on {name}: {need.unchecked}")
-                    elif need.problem and (is_started or need.kind is NeedKind.AGENT):
-                        obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
-                        break
-            obstacles = obstacles or [*self._faults(id_, name)]
-        return change._replace(
-            obstacles=tuple(obstacles),
-            unknown=tuple(unknown),
-            unchecked=tuple(unchecked),
-            doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
-        )
-
-    def _uncompared(self, id_: str, source: str, target: str) -> Iterator[str]:
-        """Yields what could not be compared between the node that serves a resource and its next one. No
-        finding about that is no evidence that they agree."""
-        if source == target:
-            return
-        for name in (target, source):
-            settings = (self._node(name).fact(Readiness) or Readiness()).settings.get(id_)
-            if settings and settings.unread:
-                yield f"the settings of '{id_}': {settings.unread[0]} could not be read on {name}"
-                break
-        facts = self._node(target).facts
-        for service in (self._node(source).fact(RunningServices) or RunningServices()).services:
-            if service.resource == id_ and (
-                why := service.why_access_unknown(facts.get(Firewall), facts.get(Interfaces))
-            ):
-                yield f"whether the firewall of {target} accepts the clients of '{id_}': {why}"
-
-    def _findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
-        """Yields the findings of all nodes that have this kind of data, with that data."""
-        for node in self.cluster.nodes.values():
-            for reported in node.findings:
-                if isinstance(reported.finding.data, kind):
-                    yield reported, reported.finding.data
-
-    def _differences(self, id_: str, *names: str) -> Iterator[str]:
-        """Yields how the configuration of a resource differs between these nodes."""
-        for reported, difference in self._findings_with(DifferingSettings):
-            if id_ in difference.resources and difference.separates(*names):
-                yield _unless_intended(reported)
-
-    def _faults(self, id_: str, name: str) -> Iterator[str]:
-        """Yields the findings that keep a resource from working on a node. A finding that the stopping
-        nodes have too makes nothing worse."""
-        for reported in self._findings_about(id_, name):
-            if isinstance(reported.finding.data, DifferingSettings):
-                continue
-            conditions = conditions_of(reported)
-            is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN
-            is_shared = any(reported in self._node(other).findings for other in self.leaving)
-            if conditions & Condition.STANDBY_UNREACHABLE or (is_down and not is_shared):
-                yield self._node(name).quote(reported)
-
-    def _findings_about(self, id_: str, name: str) -> Iterator[Reported]:
-        """Yields the findings of a node that are about a resource, or about no particular one."""
-        ids = {owner.id for owner in self.pacemaker.resources[id_].lineage}
-        for reported in self._node(name).findings:
-            about = reported.finding.about
-            named = {thing.name for thing in about if thing.kind is ThingKind.RESOURCE}
-            if not named or named & ids:
-                yield reported
-
-    def _check_replicas(self, change: ResourceChange) -> ResourceChange:
-        replication = self.replications.get(change.resource)
-        if stale := tuple(self._stale_replicas(change.resource, change.nodes)):
-            return change._replace(obstacles=(*stale, *change.obstacles), replica_current=False)
-        if replication and {*change.nodes} <= {*replication.current}:
-            return change._replace(replica_current=True)
-        question = f"whether the replica of '{change.resource}' on {change.nodes[0]} is current"
-        if replication and replication.kind:
-            return change._replace(unknown=(*change.unknown, question))
-        return change._replace(unchecked=(*change.unchecked, f"{question}; its agent decides that"))
-
-    def _check_writes(self, change: ResourceChange) -> ResourceChange:
-        """Returns a change with an obstacle if its primary would have too few replicas to accept writes."""
-        id_, replication = change.resource, self.replications.get(change.resource)
-        place = self.handover.after.get(id_, ActiveNodes())
-        if not (
-            replication and replication.kind in (*POSTGRESQL_KINDS, "redis") and place.promoted
-        ):
-            return change
-        if self._agent_switches_mode(id_):
-            return change
-        primary = self._node(place.promoted[0])
-        reports = primary.fact(ReplicaReports)
-        required = next(
-            (item for item in (reports or ReplicaReports()).required if item.resource == id_), None
-        )
-        if required is None:
-            question = f"whether writes to '{id_}' on {primary.name} need a replica"
-            if reports is None:
-                return change._replace(
-                    unknown=(*change.unknown, f"{question}: {primary.why_unexamined}")
-                )
-            return change._replace(unchecked=(*change.unchecked, question))
-        if required.is_met_by({*replication.current} & ({*place.nodes} - {primary.name})):
-            return change
-        why = f"'{id_}' on {primary.name} would accept no writes: too few replicas for {required.setting}"
-        return change._replace(obstacles=(*change.obstacles, why))
-
-    def _agent_switches_mode(self, id_: str) -> bool:
-        """Returns whether the agent turns synchronous replication off when the last replica is gone."""
-        return setting_text(self.pacemaker.resources[id_].param("rep_mode")) == "sync"
-
-    def _stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[str]:
-        for name in (nodes or self.staying) if id_ in self.replications else ():
-            if why := self.replications[id_].objection(name):
-                yield f"the replica of '{id_}' on {name} cannot take over: {why}"
+        is_promoted = old.promoted and added_nodes(old.promoted, new.promoted)
+        moves = added_nodes(old.nodes, new.nodes) and not is_promoted
+        if moves and boolean(self._property("shutdown-lock")):
+            return ResourceChange(id_, "down")
+        return self.takeover.change(id_, restarts=id_ in handover.restarted)
 
     def _elections(self) -> Iterator[str]:
         """Yields the resources whose agent may only give a replica a score once the primary is gone."""
@@ -510,7 +332,7 @@ class _StopJudge:
         if not (self.staying and self.keeps_running):
             return
         primaries = (id_ for id_, is_demoted in self.handover.stopped.items() if is_demoted)
-        yield from (why for id_ in primaries for why in self._stale_replicas(id_))
+        yield from (why for id_ in primaries for why in self.takeover.stale_replicas(id_))
         for name, why in self.handover.down:
             yield f"'{name}' would be down: {why}"
 
@@ -574,14 +396,14 @@ class _StopJudge:
             for id_, place in self.handover.before.items()
             if name in place.promoted and (why := why_not_rejoining(self.pacemaker.resources[id_]))
         )
-        peers = [self._node(other) for other in self.online if other != name]
-        reboot = predict_reboot(self._node(name), peers, self.pacemaker)
+        peers = [self.takeover.node(other) for other in self.online if other != name]
+        reboot = predict_reboot(self.takeover.node(name), peers, self.pacemaker)
         # The instance of a clone starts there again, with files that it may not have read yet.
         places = self.handover.before.items()
         clones = {id_ for id_, place in places if name in place.nodes and place.nodes[1:]}
         doubts = dict.fromkeys(
-            _unless_intended(reported)
-            for reported, difference in self._findings_with(DifferingSettings)
+            unless_intended(reported)
+            for reported, difference in self.takeover.findings_with(DifferingSettings)
             if clones & {*difference.resources} and name.lower() in difference.with_own_lines
         )
         return reboot._replace(
@@ -589,7 +411,7 @@ class _StopJudge:
         )
 
     def _notes(self, changes: Sequence[ResourceChange]) -> Iterator[str]:
-        for name in _added(self.online, self.leaving):
+        for name in added_nodes(self.online, self.leaving):
             yield f"Pacemaker is already stopped on {name}"
         if self.votes and "WaitForAll" in self.votes.flags and len(self.staying) == 1:
             yield f"do not restart {self.staying[0]} meanwhile: it would wait for all nodes"
@@ -604,7 +426,7 @@ class _StopJudge:
             replication = self.replications.get(change.resource)
             if replication and len({*replication.current} & {*self.staying}) == 1:
                 yield f"'{change.resource}' has no current replica meanwhile"
-            if self._agent_switches_mode(change.resource):
+            if self.takeover.agent_switches_mode(change.resource):
                 yield f"writes to '{change.resource}' may wait until its agent's next monitor"
 
     def _assumptions(self) -> Iterator[str]:
@@ -615,19 +437,3 @@ class _StopJudge:
         )
         if assumption and self.votes is None:
             yield assumption
-
-
-def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:
-    """Returns whether a service's own test fails, and nothing shows that the service starts anyway."""
-    tests = (other for other in active.needs.get(id_, ()) if other.kind is NeedKind.TEST)
-    return bool(need.lines) and not any(test.unchecked and test.lines for test in tests)
-
-
-def _unless_intended(reported: Reported) -> str:
-    return (
-        f"{reported.finding.message}; if that is intended, ignore {reported.code} in hadoctor.toml"
-    )
-
-
-def _added(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:
-    return tuple(node for node in new if node not in old)

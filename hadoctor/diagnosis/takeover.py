@@ -1,0 +1,343 @@
+"""Checks whether the remaining nodes can serve the resources when others stop or are lost.
+
+The scheduler only says where each resource would go. The facts and findings of those nodes say whether it
+would work there. `plan --stop` and the gauges for the loss of a node both use this."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
+
+from hadoctor.condition import Condition
+from hadoctor.defect import DifferingSettings
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.applications import Need, NeedKind, Readiness, start_obstacles
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import Firewall, RunningServices
+from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.moves import ActiveNodes
+from hadoctor.thing import ThingKind
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Member
+    from hadoctor.diagnosis.run import Diagnosis
+
+T = TypeVar("T")
+
+# The nodes, with what was found on them.
+
+
+class ExaminedNode(NamedTuple):
+    """A node with its facts, and the warnings and errors that were found on it."""
+
+    name: str
+    facts: Facts
+    findings: tuple[Reported, ...] = ()
+    why_unexamined: str = "the input does not show the host"
+    """The reason to give if a fact is missing."""
+
+    def fact(self, kind: type[T]) -> T | None:
+        known = self.facts.get(kind)
+        return None if isinstance(known, Unknown) else known
+
+    def quote(self, reported: Reported) -> str:
+        return f"on {self.name}, {with_code(reported)}"
+
+
+def conditions_of(reported: Reported) -> Condition:
+    """Returns all that a finding shows, causes or finds."""
+    role, rule = causal_role(reported), rule_of(reported.code)
+    return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
+
+
+def with_code(reported: Reported) -> str:
+    return f"{reported.finding.message} ({reported.code})"
+
+
+def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, ExaminedNode]:
+    """Returns all nodes by Pacemaker's names, with what the diagnosis knows about each."""
+    snapshots = diagnosis.snapshots
+    why = "the input does not show the host"
+    if snapshots.live:
+        why = "that needs --all" if snapshots.is_local_only else "it was not examined"
+    reasons = {node.name: why for node in state.nodes}
+    for host in snapshots.unreachable:
+        reasons[matching_node(host.name, state) or host.name] = f"it cannot be reached ({host.why})"
+    nodes = {name: ExaminedNode(name, Facts({}), (), reason) for name, reason in reasons.items()}
+    for member in snapshots.members:
+        findings = tuple(
+            reported
+            for reported in diagnosis.report.findings
+            if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
+        )
+        name, readiness = pacemaker_name(member, state), member.facts.get(Readiness)
+        has_failed = snapshots.node_results and isinstance(readiness, Unknown)
+        reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
+        nodes[name] = ExaminedNode(name, member.facts, findings, reason)
+    return nodes
+
+
+def pacemaker_name(member: Member, state: ClusterState) -> str:
+    """Returns Pacemaker's name for a host. The node ID only counts if the host's name says nothing, as a
+    corosync with the wrong file claims the ID of another node."""
+    running = member.facts.get(RunningMap)
+    by_id = state.name_of(running.local_nodeid) if isinstance(running, RunningMap) else None
+    return matching_node(member.name, state) or by_id or member.name
+
+
+def matching_node(name: str, state: ClusterState) -> str:
+    """Returns the only node with this name, with or without its domain; empty if there is none."""
+    names, wanted = [node.name for node in state.nodes], name.lower()
+    matches = [node for node in names if node.lower() == wanted] or [
+        node
+        for node in names
+        if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
+    ]
+    return matches[0] if len(matches) == 1 else ""
+
+
+# What happens to each resource.
+
+
+class ResourceChange(NamedTuple):
+    """What a stop does to a primitive or bundle."""
+
+    resource: str
+    action: str
+    """move, promote, restart, down, unmanaged, or continue for a clone that only loses an instance."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that take over, or on which it goes on running."""
+    obstacles: tuple[str, ...] = ()
+    """Why it would not work there."""
+    unknown: tuple[str, ...] = ()
+    """Why that cannot be told."""
+    unchecked: tuple[str, ...] = ()
+    """The parts of the check that are impossible before the move."""
+    replica_current: bool | None = None
+    doubts: tuple[str, ...] = ()
+    """Signs that the move may fail."""
+
+    @property
+    def can_take_over(self) -> bool | None:
+        if self.obstacles or not self.nodes:
+            return False
+        return None if self.unknown or self.doubts else True
+
+
+class TakeoverJudge:
+    """Compares a new placement of the resources with what the nodes have. `facts` are those of a member, and
+    `before` and `after` give the nodes of each resource with and without the `leaving` ones."""
+
+    def __init__(
+        self,
+        pacemaker: Pacemaker,
+        state: ClusterState,
+        facts: Facts,
+        nodes: Mapping[str, ExaminedNode],
+        leaving: Sequence[str],
+        before: Mapping[str, ActiveNodes],
+        after: Mapping[str, ActiveNodes],
+    ) -> None:
+        self.pacemaker, self.nodes, self.leaving = pacemaker, nodes, leaving
+        self.before, self.after = before, after
+        self.members = [node.name for node in state.nodes if node.type == "member"]
+        self.staying = [
+            name for name in self.members if name in state.online_names and name not in leaving
+        ]
+        replications = facts.get(Replications)
+        self.replications = replications.by_id if isinstance(replications, Replications) else {}
+
+    def node(self, name: str) -> ExaminedNode:
+        return self.nodes.get(name) or ExaminedNode(name, Facts({}))
+
+    def change(self, id_: str, *, restarts: bool = False) -> ResourceChange | None:
+        """Returns what happens to a resource that goes on running; None if it is not affected. `restarts`
+        says that it is interrupted on the nodes that stay."""
+        change = self._check_placement(id_, restarts)
+        return change and self._check_writes(change)
+
+    def _check_placement(self, id_: str, restarts: bool) -> ResourceChange | None:
+        old, new = self.before[id_], self.after.get(id_, ActiveNodes())
+        if old.promoted and (promoted := added_nodes(old.promoted, new.promoted)):
+            return self._check_replicas(self._check_nodes(ResourceChange(id_, "promote", promoted)))
+        if gained := added_nodes(old.nodes, new.nodes):
+            return self._check_nodes(ResourceChange(id_, "move", gained))
+        if restarts:
+            return self._check_nodes(ResourceChange(id_, "restart", new.nodes))
+        if not added_nodes(new.nodes, old.nodes):
+            return None
+        # A clone goes on if one of its remaining instances works.
+        faults = [[*self._faults(id_, name)] for name in new.nodes]
+        change = ResourceChange(id_, "continue", new.nodes, tuple(faults[0] * all(faults)))
+        # Its clients follow the addresses that move, and then reach another instance.
+        reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
+        compared = (*added_nodes(new.nodes, old.nodes), *reached)
+        return change._replace(doubts=tuple(self._differences(id_, *compared) if reached else ()))
+
+    def _gains_resources(self, name: str) -> bool:
+        return any(
+            name in added_nodes(self.before.get(id_, ActiveNodes()).nodes, place.nodes)
+            for id_, place in self.after.items()
+            if not self.pacemaker.resources[id_].is_fencing
+        )
+
+    def _check_nodes(self, change: ResourceChange) -> ResourceChange:
+        """Returns a change with what keeps its nodes from running the resource."""
+        id_, running = change.resource, self.before[change.resource].nodes
+        working = self.before[id_].promoted or running
+        obstacles, unknown, unchecked, doubts = [], [], [], []
+        for name in change.nodes:
+            readiness = self.node(name).fact(Readiness)
+            is_member = name in self.members
+            if not is_member or self.pacemaker.resources[id_].outermost.kind == "bundle":
+                unchecked.append(f"what '{id_}' needs in its container or on the remote node")
+            elif readiness is None or id_ not in readiness.needs:
+                unknown.append(f"whether {name} can take over: {self.node(name).why_unexamined}")
+            else:
+                others = (self.node(other).fact(Readiness) for other in running if other != name)
+                active = None if name in running else next(filter(None, others), None)
+                if active is None and name not in running:
+                    source = self.node(running[0])
+                    unknown.append(f"what '{id_}' needs on {source.name}: {source.why_unexamined}")
+                unchecked += self._uncompared(id_, working[0], name)
+                is_started = change.action != "promote" or name not in running
+                for _, _, need, _ in start_obstacles(id_, readiness, active):
+                    if (
+                        need.unchecked
+                        and is_started
+                        and _is_rejected(need, id_, active or readiness)
+                    ):
+                        doubts.append(f"'{id_}' may not start on {name}: {need.description}")
+                    elif need.unchecked and is_started:
+                        unchecked.append(f"the test of '{id_}' on {name}: {need.unchecked}")
+                    elif need.problem and (is_started or need.kind is NeedKind.AGENT):
+                        obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
+                        break
+            obstacles = obstacles or [*self._faults(id_, name)]
+        return change._replace(
+            obstacles=tuple(obstacles),
+            unknown=tuple(unknown),
+            unchecked=tuple(unchecked),
+            doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
+        )
+
+    def _uncompared(self, id_: str, source: str, target: str) -> Iterator[str]:
+        """Yields what could not be compared between the node that serves a resource and its next one. No
+        finding about that is no evidence that they agree."""
+        if source == target:
+            return
+        for name in (target, source):
+            settings = (self.node(name).fact(Readiness) or Readiness()).settings.get(id_)
+            if settings and settings.unread:
+                yield f"the settings of '{id_}': {settings.unread[0]} could not be read on {name}"
+                break
+        facts = self.node(target).facts
+        for service in (self.node(source).fact(RunningServices) or RunningServices()).services:
+            if service.resource == id_ and (
+                why := service.why_access_unknown(facts.get(Firewall), facts.get(Interfaces))
+            ):
+                yield f"whether the firewall of {target} accepts the clients of '{id_}': {why}"
+
+    def findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
+        """Yields the findings of all nodes that have this kind of data, with that data."""
+        for node in self.nodes.values():
+            for reported in node.findings:
+                if isinstance(reported.finding.data, kind):
+                    yield reported, reported.finding.data
+
+    def _differences(self, id_: str, *names: str) -> Iterator[str]:
+        """Yields how the configuration of a resource differs between these nodes."""
+        for reported, difference in self.findings_with(DifferingSettings):
+            if id_ in difference.resources and difference.separates(*names):
+                yield unless_intended(reported)
+
+    def _faults(self, id_: str, name: str) -> Iterator[str]:
+        """Yields the findings that keep a resource from working on a node. A finding that the stopping
+        nodes have too makes nothing worse."""
+        for reported in self._findings_about(id_, name):
+            if isinstance(reported.finding.data, DifferingSettings):
+                continue
+            conditions = conditions_of(reported)
+            is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN
+            is_shared = any(reported in self.node(other).findings for other in self.leaving)
+            if conditions & Condition.STANDBY_UNREACHABLE or (is_down and not is_shared):
+                yield self.node(name).quote(reported)
+
+    def _findings_about(self, id_: str, name: str) -> Iterator[Reported]:
+        """Yields the findings of a node that are about a resource, or about no particular one."""
+        ids = {owner.id for owner in self.pacemaker.resources[id_].lineage}
+        for reported in self.node(name).findings:
+            about = reported.finding.about
+            named = {thing.name for thing in about if thing.kind is ThingKind.RESOURCE}
+            if not named or named & ids:
+                yield reported
+
+    def _check_replicas(self, change: ResourceChange) -> ResourceChange:
+        replication = self.replications.get(change.resource)
+        if stale := tuple(self.stale_replicas(change.resource, change.nodes)):
+            return change._replace(obstacles=(*stale, *change.obstacles), replica_current=False)
+        if replication and {*change.nodes} <= {*replication.current}:
+            return change._replace(replica_current=True)
+        question = f"whether the replica of '{change.resource}' on {change.nodes[0]} is current"
+        if replication and replication.kind:
+            return change._replace(unknown=(*change.unknown, question))
+        return change._replace(unchecked=(*change.unchecked, f"{question}; its agent decides that"))
+
+    def _check_writes(self, change: ResourceChange) -> ResourceChange:
+        """Returns a change with an obstacle if its primary would have too few replicas to accept writes."""
+        id_, replication = change.resource, self.replications.get(change.resource)
+        place = self.after.get(id_, ActiveNodes())
+        if not (
+            replication and replication.kind in (*POSTGRESQL_KINDS, "redis") and place.promoted
+        ):
+            return change
+        if self.agent_switches_mode(id_):
+            return change
+        primary = self.node(place.promoted[0])
+        reports = primary.fact(ReplicaReports)
+        required = next(
+            (item for item in (reports or ReplicaReports()).required if item.resource == id_), None
+        )
+        if required is None:
+            question = f"whether writes to '{id_}' on {primary.name} need a replica"
+            if reports is None:
+                return change._replace(
+                    unknown=(*change.unknown, f"{question}: {primary.why_unexamined}")
+                )
+            return change._replace(unchecked=(*change.unchecked, question))
+        if required.is_met_by({*replication.current} & ({*place.nodes} - {primary.name})):
+            return change
+        why = f"'{id_}' on {primary.name} would accept no writes: too few replicas for {required.setting}"
+        return change._replace(obstacles=(*change.obstacles, why))
+
+    def agent_switches_mode(self, id_: str) -> bool:
+        """Returns whether the agent turns synchronous replication off when the last replica is gone."""
+        return setting_text(self.pacemaker.resources[id_].param("rep_mode")) == "sync"
+
+    def stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[str]:
+        for name in (nodes or self.staying) if id_ in self.replications else ():
+            if why := self.replications[id_].objection(name):
+                yield f"the replica of '{id_}' on {name} cannot take over: {why}"
+
+
+def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:
+    """Returns whether a service's own test fails, and nothing shows that the service starts anyway."""
+    tests = (other for other in active.needs.get(id_, ()) if other.kind is NeedKind.TEST)
+    return bool(need.lines) and not any(test.unchecked and test.lines for test in tests)
+
+
+def unless_intended(reported: Reported) -> str:
+    return (
+        f"{reported.finding.message}; if that is intended, ignore {reported.code} in hadoctor.toml"
+    )
+
+
+def added_nodes(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:
+    return tuple(node for node in new if node not in old)
