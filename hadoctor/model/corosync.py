@@ -456,6 +456,22 @@ class VoteCount(NamedTuple):
     """The id of the node that gives the partition quorum by being in it; None if there is no tie."""
 
 
+def qnetd_node(conf: Corosync) -> tuple[NodelistNode, Entry] | None:
+    """Returns the node that is also the server of the quorum device, with its name or address that shows
+    it."""
+    host = conf.text("quorum.device.net.host") if conf.votes.device == "net" else None
+    if not host:
+        return None
+    server = address.parse(host)
+    for node in conf.nodes:
+        for entry in (*node.addresses.values(), *((node.name,) if node.name else ())):
+            if entry.text.lower() == host.lower() or (
+                server and address.parse(entry.text) == server
+            ):
+                return node, entry
+    return None
+
+
 def count_votes(
     conf: Corosync,
     node_votes: int = 0,

@@ -51,7 +51,7 @@ quorum {
 
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model import address
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, qnetd_node
 from hadoctor.rule import Findings, rule
 
 MOVE_SERVER_FIX = guided("run corosync-qnetd on a host outside the cluster")
@@ -72,15 +72,12 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
             fix=MOVE_SERVER_FIX,
         )
         return
-    for node in corosync.nodes:
-        for entry in (*node.addresses.values(), *((node.name,) if node.name else ())):
-            same = entry.text.lower() == host.text.lower()
-            if host.text and (same or (server and address.parse(entry.text) == server)):
-                yield Finding(
-                    f"the server of the quorum device is cluster node '{node.label}'",
-                    at=host.span,
-                    notes=(Note(entry.span, "the same host"),),
-                    why="if that node fails, its vote and that of the quorum device are lost together",
-                    fix=MOVE_SERVER_FIX,
-                )
-                return
+    if found := qnetd_node(corosync):
+        node, entry = found
+        yield Finding(
+            f"the server of the quorum device is cluster node '{node.label}'",
+            at=host.span,
+            notes=(Note(entry.span, "the same host"),),
+            why="if that node fails, its vote and that of the quorum device are lost together",
+            fix=MOVE_SERVER_FIX,
+        )

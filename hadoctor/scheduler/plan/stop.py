@@ -29,7 +29,11 @@ from hadoctor.scheduler.moves import (
 from hadoctor.scheduler.preview import Situation, settle
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.transition import Transition
-from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_after_loss
+from hadoctor.scheduler.verdict.survive import (
+    RemainingQuorum,
+    quorum_after_loss,
+    serves_quorum_device,
+)
 from hadoctor.scheduler.why.search import find_reasons
 
 _INTERRUPTING_TASKS = ("restart", "recover", "stop", "demote", "re-promote")
@@ -84,11 +88,15 @@ def quorum_after_stop(facts: Facts, cluster: ClusterState, nodes: Sequence[str])
     leaving = {node.id for node in members if node.name in nodes}
     staying = [voter for voter in state.voters if voter.nodeid and str(voter.nodeid) not in leaving]
     votes = sum(voter.votes for voter in staying)
-    votes += min((state.device_votes_for(voter.nodeid) for voter in staying), default=0)
+    loses_device = serves_quorum_device(corosync, nodes)
+    if not loses_device:
+        votes += min((state.device_votes_for(voter.nodeid) for voter in staying), default=0)
     is_tied = "AutoTieBreaker" in state.flags and 2 * votes == state.expected
     if is_tied and corosync and by_file.quorate:
         return RemainingQuorum(True, f"{votes} of {state.expected} votes, with the tie breaker")
     counted = f"{votes} of {state.expected} votes, {state.quorum} needed"
+    if loses_device:
+        counted += "; the server of the quorum device stops too"
     return RemainingQuorum(votes >= state.quorum, counted)
 
 

@@ -38,7 +38,7 @@ from hadoctor.model.cib.load import (
     first_release_with_schema,
     newest_schema,
 )
-from hadoctor.model.corosync import UNKNOWN_ID, Corosync, count_votes
+from hadoctor.model.corosync import UNKNOWN_ID, Corosync, count_votes, qnetd_node
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.fencing import FencingPredictor
@@ -399,6 +399,13 @@ def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:
     return None
 
 
+def serves_quorum_device(corosync: Corosync | None, nodes: Iterable[str]) -> bool:
+    """Returns whether the server of the quorum device is one of these nodes, and so goes down with it."""
+    if corosync is None or (server := qnetd_node(corosync)) is None:
+        return False
+    return any(corosync_names(corosync)[0].get(name.lower()) is server[0] for name in nodes)
+
+
 def quorum_after_loss(
     lost: str, nodes: int, corosync: Corosync | None, absent: Sequence[str] = ()
 ) -> RemainingQuorum:
@@ -412,7 +419,9 @@ def quorum_after_loss(
     gone = [corosync_names(corosync)[0].get(name.lower()) for name in (lost, *absent)]
     total = corosync.votes.node_votes if corosync.nodes else nodes
     count = count_votes(
-        corosync, total - sum(node.votes if node else 1 for node in gone), device=True
+        corosync,
+        total - sum(node.votes if node else 1 for node in gone),
+        device=not serves_quorum_device(corosync, (lost, *absent)),
     )
     # A tie breaker whose id is unknown is assumed to be among the remaining nodes. `count_votes` also
     # reports a tie for the smaller half of an odd number of votes, but only an exact half counts here.
