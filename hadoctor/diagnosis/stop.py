@@ -83,6 +83,7 @@ class StopPlan(NamedTuple):
     changes: tuple[ResourceChange, ...] = ()
     reboots: tuple[Reboot, ...] = ()
     moves_back: tuple[Move, ...] = ()
+    restarted_on_return: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     unchecked: tuple[str, ...] = ()
     assumed: tuple[str, ...] = ()
@@ -248,6 +249,7 @@ class _StopJudge:
             changes,
             reboots,
             self.handover.moves_back,
+            self.handover.restarted_on_return,
             tuple(dict.fromkeys(self._notes(changes))),
             tuple(why for why in dict.fromkeys((*unseen, *unchecked)) if why not in unknown),
             tuple(self._assumptions()),

@@ -86,6 +86,7 @@ def document(plan: StopPlan) -> dict[str, object]:
             for reboot in plan.reboots
         ],
         "moves_back": [move.resource for move in plan.moves_back],
+        "restarts_on_return": plan.restarted_on_return,
         "notes": _notes(plan),
         "not_checked": plan.unchecked,
         "assumed": plan.assumed,
@@ -110,8 +111,9 @@ def _headline(plan: StopPlan) -> str:
     stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
     if stuck:
         return f"{text}; but {listed(stuck)} will need help after a reboot"
-    doubtful = [reboot.node for reboot in plan.reboots if reboot.doubts]
-    return f"{text}; but {listed(doubtful)} may need help after a reboot" if doubtful else text
+    if doubtful := [reboot.node for reboot in plan.reboots if reboot.doubts]:
+        return f"{text}; but {listed(doubtful)} may need help after a reboot"
+    return f"{text}; but the return restarts resources" if plan.restarted_on_return else text
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
@@ -134,6 +136,8 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
                 "warning",
                 f"{quoted(names)} will move back, with another short outage",
             )
+        if restarted := plan.restarted_on_return:
+            yield "on return", "warning", f"{quoted(restarted)} will restart on the other nodes"
         yield from (("note", "note", note) for note in _notes(plan))
         yield from (("not checked", "warning", why) for why in plan.unchecked)
     yield from (("assumes", "dim", assumption) for assumption in plan.assumed)

@@ -5,7 +5,7 @@ Unlike a lost node, a node that stops hands its resources over while it still vo
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts import Facts
@@ -55,6 +55,8 @@ class Handover(NamedTuple):
     settles: bool
     moves_back: tuple[Move, ...]
     """The moves that follow when the nodes return."""
+    restarted_on_return: tuple[str, ...]
+    """The resources that are then interrupted on the other nodes without moving."""
     unpredicted_attributes: tuple[str, ...]
     """The node attributes that rules read, and that an agent or a script may change after a move."""
 
@@ -129,20 +131,31 @@ def predict_handover(
         "" if quorate else "the cluster has no quorum",
     )
     has_moved = not stopped and find_moves(cluster, emptied.state, pacemaker)
+    # An instance of a clone that starts again can restart others, even if nothing has moved.
+    returned = (
+        _simulate_return(scheduler, pacemaker, emptied, nodes)
+        if before != left and not stopped
+        else emptied._replace(actions=())
+    )
+    moves_back = tuple(
+        move for move in find_moves(emptied.state, returned.state, pacemaker) if move.origin
+    )
+    back = active_nodes(returned.state, pacemaker)
     return Handover(
         before,
         active_nodes(after.state, pacemaker),
         stopped,
         down,
         unmoved,
-        frozenset(
-            without_instance_number(action.resource)
-            for action in emptied.actions
-            if action.task in _INTERRUPTING_TASKS and action.node not in nodes
-        ),
+        frozenset(_interrupted(emptied, nodes)),
         emptied.fenced | after.fenced,
         emptied.finished,
-        _moves_back(scheduler, situation, emptied, nodes) if has_moved else (),
+        moves_back,
+        tuple(
+            id_
+            for id_ in dict.fromkeys(_interrupted(returned, nodes))
+            if id_ in left and {*left[id_].nodes} <= {*back[id_].nodes}
+        ),
         _unpredicted_attributes(pacemaker, cluster) if has_moved else (),
     )
 
@@ -169,12 +182,17 @@ def _with_nodes_offline(cib: bytes, nodes: Collection[str], *, quorate: bool) ->
     return ET.tostring(root)
 
 
-def _moves_back(
-    scheduler: Scheduler, situation: Situation, emptied: Transition, nodes: Sequence[str]
-) -> tuple[Move, ...]:
+def _simulate_return(
+    scheduler: Scheduler, pacemaker: Pacemaker, emptied: Transition, nodes: Sequence[str]
+) -> Transition:
     # A former primary returns as a replica, without its old promotion score.
-    scores = (score_attribute(resource.id) for resource in situation.pacemaker.primitives)
+    scores = (score_attribute(resource.id) for resource in pacemaker.primitives)
     cib = status.without_attributes(emptied.cib, nodes, {status.STANDBY, *scores}.__contains__)
-    returned = settle(scheduler, cib)
-    moves = find_moves(emptied.state, returned.state, situation.pacemaker)
-    return tuple(move for move in moves if move.origin)
+    return settle(scheduler, cib)
+
+
+def _interrupted(transition: Transition, nodes: Sequence[str]) -> Iterator[str]:
+    """Yields the resources that a transition interrupts on other nodes than these."""
+    for action in transition.actions:
+        if action.task in _INTERRUPTING_TASKS and action.node not in nodes:
+            yield without_instance_number(action.resource)
