@@ -17,10 +17,12 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.applications import Need, NeedKind, Readiness, start_obstacles
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import Firewall, RunningServices
+from hadoctor.facts.node.links import LinkHealth
+from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.thing import ThingKind
@@ -221,12 +223,38 @@ class TakeoverJudge:
                         obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
+            doubts += self._dead_networks(id_, name)
         return change._replace(
             obstacles=tuple(obstacles),
             unknown=tuple(unknown),
             unchecked=tuple(unchecked),
             doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
         )
+
+    def _dead_networks(self, id_: str, name: str) -> Iterator[str]:
+        """Yields a doubt if a node reaches no other node in the network of a floating address."""
+        node = self.node(name)
+        interfaces, health = node.fact(Interfaces), node.fact(LinkHealth)
+        floating = (
+            address.literal
+            for address in floating_addresses(self.pacemaker)
+            if address.resource.id == id_
+        )
+        if not (interfaces and health and (literal := next(floating, None))):
+            return
+        near = {str(own.literal) for own in interfaces.in_network_of(literal)}
+        pings = (node.fact(Pings) or Pings(())).pings
+        for link in (ring.link for ring in health.rings.links if ring.address in near):
+            # An answered ping shows that only corosync's packets are blocked.
+            answers = [
+                state.connected
+                for state in health.knet.links
+                if state.link == link and state.nodeid in health.knet.connected_nodeids
+            ]
+            if answers and not any(
+                (*answers, *(ping.answered for ping in pings if ping.link == link))
+            ):
+                yield f"clients may not reach '{id_}' on {name}: link {link} is down in its network"
 
     def _uncompared(self, id_: str, source: str, target: str) -> Iterator[str]:
         """Yields what could not be compared between the node that serves a resource and its next one. No
