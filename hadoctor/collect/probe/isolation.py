@@ -224,6 +224,8 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
     section = ("", "")
     for line, place in _config_lines(world, config, hidden, files):
         path, (keyword, value) = place.rpartition(":")[0], _first_words(line)
+        if keyword in ("user", "group") and value.startswith("${"):
+            value = _apache_variable(world, config, value.strip("${}"), hidden)
         if _INCLUDE.fullmatch(keyword):
             target = os.path.join(os.path.dirname(config), value)
             if keyword == "include" and _PATH.fullmatch(target):
@@ -252,6 +254,13 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
     places = (*existing, *map(os.path.dirname, existing))
     changed = max((os.stat(path).st_ctime for path in places), default=0)
     yield ConfigSetting("changed", str(int(changed)), config)
+
+
+def _apache_variable(world: World, config: str, name: str, hidden: Sequence[str]) -> str:
+    """Returns the value of a variable in the file `envvars`, where Debian names Apache's account."""
+    lines = _config_lines(world, os.path.join(os.path.dirname(config), "envvars"), hidden, {})
+    words = (_first_words(re.sub(r"^export\s+", "", line)) for line, _ in lines)
+    return dict(words).get(name.lower(), "")
 
 
 def _path_settings(keyword: str, line: str, place: str) -> Iterator[ConfigSetting]:
