@@ -138,6 +138,16 @@ class DifferingSettings(NamedTuple):
         return not any(names <= group for group in self.groups)
 
 
+class NeedsNode(NamedTuple):
+    """A resource uses a server on one particular node. The names of nodes are in lower case."""
+
+    resource: str
+    needed: frozenset[str]
+    """The names of that node."""
+    users: frozenset[str]
+    """The names of the other nodes on which the resource would use it."""
+
+
 class ShortStopTimeout(NamedTuple):
     """Some resources get less time to stop than they may need."""
 

@@ -14,7 +14,7 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.options import Options
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.command import sh
-from hadoctor.defect import DifferingSettings, ShortStopTimeout
+from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
 from hadoctor.diagnosis.takeover import examined_nodes, matching_node, pacemaker_name
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
@@ -161,7 +161,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}
     settings = collector.settings
     # A fault that the settings hide from reports would still take a service down. But only the user knows
-    # whether a difference between the nodes, or a short timeout, is intended.
+    # whether a difference between the nodes, a server on one node, or a short timeout is intended.
     collector.rules, collector.settings = select_rules(), Settings()
     try:
         diagnosis = collector.poll(progress=True)
@@ -171,7 +171,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     findings = tuple(
         reported
         for reported in diagnosis.report.findings
-        if not isinstance(reported.finding.data, DifferingSettings | ShortStopTimeout)
+        if not isinstance(reported.finding.data, DifferingSettings | NeedsNode | ShortStopTimeout)
         or (reported.code in selected and not settings.ignores(reported))
     )
     return diagnosis._replace(report=diagnosis.report._replace(findings=findings))

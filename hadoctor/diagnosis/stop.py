@@ -227,6 +227,7 @@ class _StopJudge:
                 f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
             )
         doubts = [why for change in changes for why in change.doubts]
+        doubts += self.takeover.lost_servers()
         stopping = {change.resource for change in changes}
         for reported, timeout in self.takeover.findings_with(ShortStopTimeout):
             if stopping.isdisjoint(timeout.resources):

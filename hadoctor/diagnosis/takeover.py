@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.condition import Condition
-from hadoctor.defect import DifferingSettings
+from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts, Unknown
@@ -272,6 +272,15 @@ class TakeoverJudge:
                 why := service.why_access_unknown(facts.get(Firewall), facts.get(Interfaces))
             ):
                 yield f"whether the firewall of {target} accepts the clients of '{id_}': {why}"
+
+    def lost_servers(self) -> Iterator[str]:
+        """Yields a doubt for each resource that goes on running, but uses a server on a leaving node."""
+        for reported, need in self.findings_with(NeedsNode):
+            running = self.after.get(need.resource, ActiveNodes()).nodes
+            if need.needed & {*map(str.lower, self.leaving)} and need.users & {
+                *map(str.lower, running)
+            }:
+                yield unless_intended(reported)
 
     def findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
         """Yields the findings of all nodes that have this kind of data, with that data."""

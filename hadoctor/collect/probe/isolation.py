@@ -313,6 +313,7 @@ class SettingDigest(NamedTuple):
     plain: str
     digest: str
     addresses: tuple[str, ...]
+    nodes: tuple[str, ...]
 
 
 def short_digest(text: str) -> str:
@@ -327,6 +328,8 @@ def digest_settings(
     not be read. `hosts` has the names of the cluster's nodes."""
     names = "|".join(map(re.escape, sorted(hosts, key=len, reverse=True))) or "(?!)"
     host = re.compile(rf"(?i)(?<![a-z\d])(?:{names})(?![a-z\d])")
+    # A name without a scheme or a port may only be a label, as in HAProxy's `server n1 10.0.0.1`.
+    endpoint = re.compile(rf"(?i)://({names})(?![\w-])|(?<!\S)({names})(?:\.[\w.-]+)?:\d")
     results = []
     for service in services:
         files: dict[str, bool] = {}
@@ -338,8 +341,11 @@ def digest_settings(
             plain = redact_line(f"{keyword} {value}")
             general = redact_line(f"{keyword} " + host.sub("<node>", _ADDRESS.sub("<ip>", value)))
             addresses = tuple(short_digest(address.lower()) for address in _ADDRESS.findall(plain))
+            nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
             digests.append(
-                SettingDigest(name, place, short_digest(plain), short_digest(general), addresses)
+                SettingDigest(
+                    name, place, short_digest(plain), short_digest(general), addresses, nodes
+                )
             )
         unread = {path for path, is_read in files.items() if not is_read}
         unread.update(place.rpartition(":")[0] for _, _, place in lines[COMPARED_MAX:])
@@ -382,6 +388,8 @@ def _effective_lines(
             # Switches and sizes are the same in upper and lower case.
             if re.fullmatch(r"\d+[A-Za-z]{1,3}", value) or value.lower() in _SYNONYMS:
                 value = _SYNONYMS.get(value.lower(), value.lower())
+            # nginx uses `server` both for a block and for a backend.
+            name += " {" * (match.group(2) == "{")
             effective[is_unit, place if repeats else key] = (name, value, place)
     return list(effective.values())
 

@@ -266,6 +266,8 @@ class ComparedSetting(NamedTuple):
     """The same with placeholders for all IP addresses, and for the names of the nodes."""
     addresses: tuple[str, ...] = ()
     """The digests of those addresses."""
+    nodes: tuple[str, ...] = ()
+    """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
 
 
 @never_compared

@@ -80,6 +80,8 @@ class ServiceEntry(NamedTuple):
     also_reads: tuple[str, ...] = ()
     per_node: tuple[str, ...] = ()
     repeatable: tuple[str, ...] = ()
+    backends: tuple[str, ...] = ()
+    """Patterns for the compared settings that name a server to which it passes requests."""
     replication: str = ""
     attributes: tuple[str, ...] = ()
     """Patterns for the node attributes and cluster properties that the agent writes."""
