@@ -2,14 +2,15 @@
 work, and whether it would survive the loss of each node.
 
 Both answers come from the facts and the invariants. The only findings that count are those about a service
-that clients cannot use, which Pacemaker's status does not show."""
+that clients cannot use, now or after a failover, which Pacemaker's status does not show."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from math import ceil
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.diagnosis.takeover import ExaminedNode, TakeoverJudge, examined_nodes
 from hadoctor.engine import Unmet
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts
@@ -34,6 +35,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
 from hadoctor.phrase import listed
 from hadoctor.rule import When
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.thing import node as node_thing
 
 if TYPE_CHECKING:
@@ -223,7 +225,16 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
     with Scheduler(TAKEOVER_TIMEOUT, snapshots.route_to(view.member.name)) as scheduler:
         takeovers = check_takeovers(scheduler, view.facts, readiness)
     failovers = takeovers.failovers if isinstance(takeovers, Takeovers) else ()
-    answers = {failover.lost: _survives(failover, view, health) for failover in failovers}
+    nodes = examined_nodes(diagnosis, view.state)
+    answers = {
+        # A certain outage outweighs a doubt, and a doubt outweighs a yes.
+        failover.lost: min(
+            _survives(failover, view, health),
+            _can_serve(failover, view, nodes),
+            key=(False, None, True).index,
+        )
+        for failover in failovers
+    }
     online = (node.name for node in view.state.nodes if node.type == "member" and node.online)
     return {name: answers.get(name) for name in online}
 
@@ -254,6 +265,34 @@ def _survives(failover: Failover, view: _ClusterView, health: Health) -> bool | 
         if (replication.resource, copy.node, True) in failover.targets
     )
     return None if promotes_unknown_copy else failover.works
+
+
+def _can_serve(
+    failover: Failover, view: _ClusterView, nodes: Mapping[str, ExaminedNode]
+) -> bool | None:
+    """Returns whether the remaining nodes pass the checks that `plan --stop` makes of them."""
+    pacemaker = view.facts.get(Pacemaker)
+    if not (failover.works and isinstance(pacemaker, Pacemaker)):
+        return None
+    before = active_nodes(view.state, pacemaker)
+    after = {id_: _place_after(failover, id_, place) for id_, place in before.items()}
+    judge = TakeoverJudge(pacemaker, view.state, view.facts, nodes, [failover.lost], before, after)
+    serving = (
+        id_ for id_ in before if after[id_].nodes and not pacemaker.resources[id_].is_fencing
+    )
+    changes = [*filter(None, map(judge.change, serving))]
+    if any(change.obstacles for change in changes):
+        return False
+    return None if any(judge.lost_servers()) or any(change.doubts for change in changes) else True
+
+
+def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNodes:
+    targets = [target for target in failover.targets if target.resource == id_]
+    nodes = (*place.nodes, *(target.node for target in targets if not target.promotes))
+    promoted = (*place.promoted, *(target.node for target in targets if target.promotes))
+    return ActiveNodes(
+        *(tuple(name for name in names if name != failover.lost) for names in (nodes, promoted))
+    )
 
 
 def _loses_quorum(lost: str, view: _ClusterView) -> bool:
