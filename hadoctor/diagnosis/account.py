@@ -769,8 +769,16 @@ def _move_clauses(
 
 
 def _moved_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
-    """Yields a clause for the resources of an incident that now run on each other node. Only a resource with
-    an outage on a lost node is known to have moved."""
+    """Yields a clause for the resources of an incident that are still down, and one for those that now run on
+    each other node. Only a resource with an outage on a lost node is known to have moved."""
+    affected = {outage.resource for outage in incident.outages}
+    down = (
+        resource.id
+        for resource in by_resource(state)
+        if resource.id in affected and not resource.nodes and not resource.is_fencing
+    )
+    if names := [*down]:
+        yield f"{quoted(names)} {'are' if names[1:] else 'is'} down"
     moved = {outage.resource for outage in incident.outages if outage.before in incident.lost}
     by_node: dict[str, list[str]] = {}
     for resource in by_resource(state):
