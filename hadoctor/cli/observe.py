@@ -122,11 +122,13 @@ class Collector:
     def _with_account(self, world: World, node: NodeSnapshot) -> NodeSnapshot:
         """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
         node = with_recent_log(world, node)
-        if not self.for_planned_work:
+        # The gauges for the loss of a node depend on the replicas that a database needs for its writes.
+        formats = (self.options.format, *(text.partition("=")[0] for text in self.options.output))
+        if not (self.for_planned_work or "prometheus" in formats):
             return node
         from hadoctor.collect.probe.node import with_settled_state
 
-        return with_settled_state(world, node)
+        return with_settled_state(world, node, controller=self.for_planned_work)
 
     def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
         from hadoctor.collect.probe.machine import Machine

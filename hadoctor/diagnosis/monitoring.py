@@ -283,7 +283,13 @@ def _can_serve(
     changes = [*filter(None, map(judge.change, serving))]
     if any(change.obstacles for change in changes):
         return False
-    return None if any(judge.lost_servers()) or any(change.doubts for change in changes) else True
+    # For an agent that hadoctor does not know, the promotion score is all the evidence that there can be.
+    by_score = {id_ for id_, replication in judge.replications.items() if not replication.kind}
+    is_open = any(
+        change.doubts or (change.unchecked and change.resource not in by_score)
+        for change in changes
+    )
+    return None if is_open or any(judge.lost_servers()) else True
 
 
 def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNodes:

@@ -164,16 +164,18 @@ def _host_name(world: World) -> str:
 # The further questions of `diagnose --wait` and `plan --stop`. An ordinary diagnosis skips them.
 
 
-def with_settled_state(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    """Returns the node with what its databases say about their replicas now. The cluster counts
-    as `at_work` unless its controller says that it is idle."""
+def with_settled_state(
+    world: World, node: NodeSnapshot, *, controller: bool = True
+) -> NodeSnapshot:
+    """Returns the node with what its databases say about their replicas now. With `controller`, the cluster
+    counts as `at_work` unless its controller says that it is idle."""
     from hadoctor.collect.probe.replicas import with_planned_work
     from hadoctor.facts.node.replication import ReplicaReports
 
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
     if not isinstance(cluster, ClusterState):
         return node
-    probes = [Probe(ClusterState, "controller", partial(_with_controller, cluster))]
+    probes = [Probe(ClusterState, "controller", partial(_with_controller, cluster))] * controller
     if isinstance(replicas, ReplicaReports) and replicas.node:
         probes.append(Probe(ReplicaReports, "replication", partial(with_planned_work, replicas)))
     watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
