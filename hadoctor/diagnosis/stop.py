@@ -228,6 +228,7 @@ class _StopJudge:
             )
         doubts = [why for change in changes for why in change.doubts]
         doubts += self.takeover.lost_servers()
+        doubts += (why for name in self.leaving for why in self._busy_mounts(name))
         stopping = {change.resource for change in changes}
         for reported, timeout in self.takeover.findings_with(ShortStopTimeout):
             if stopping.isdisjoint(timeout.resources):
@@ -305,6 +306,14 @@ class _StopJudge:
         is_managed = any(resource.agent.endswith(("controld", ":dlm")) for resource in active)
         if dlm and dlm.active == "active" and not is_managed:
             yield f"DLM runs on {node.name} outside Pacemaker: stop it first, or the node is fenced"
+
+    def _busy_mounts(self, name: str) -> Iterator[str]:
+        readiness = self.takeover.node(name).fact(Readiness) or Readiness()
+        for id_, users in readiness.mount_users.items():
+            yield (
+                f"the stop of '{id_}' may fail on {name}: force_unmount is off,"
+                f" and it is in use by {listed(users, 3)}"
+            )
 
     # Resources
 

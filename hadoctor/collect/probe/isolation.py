@@ -142,6 +142,31 @@ def account_ids(world: World, users: list[str], groups: list[str]) -> tuple[dict
     return ids
 
 
+def foreign_users(world: World, folders: list[str], units: list[str]) -> dict[str, tuple[str, ...]]:
+    """Returns for each folder what uses it and would not stop with the cluster's resources: programs on a
+    terminal, and systemd services other than `units`. It only reads the links in /proc."""
+    own = {re.split(r"[@.]", unit)[0] for unit in ("pacemaker", "pacemaker_remote", *units)}
+    users: dict[str, set[str]] = {folder: set() for folder in folders}
+    for process in glob.glob("/proc/[0-9]*"):
+        status, groups = (world.read(f"{process}/{name}", 4096) for name in ("stat", "cgroup"))
+        if isinstance(status, Unknown) or isinstance(groups, Unknown) or b")" not in status:
+            continue
+        name, _, fields = status.decode("latin-1").partition("(")[2].rpartition(")")
+        service = re.search(r"(?m)/(([^/@.\n]+)[^/\n]*\.service)$", groups.decode("latin-1"))
+        # The fifth field after the name is the terminal.
+        user = f"{name} on a terminal" if fields.split()[4] != "0" else ""
+        if service:
+            user = "" if service.group(2) in own else user or service.group(1)
+        for link in (
+            (f"{process}/cwd", f"{process}/exe", *glob.glob(f"{process}/fd/*")) if user else ()
+        ):
+            with suppress(OSError):
+                target = os.readlink(link)
+                for folder in (folder for folder in folders if is_below(target, [folder])):
+                    users[folder].add(user)
+    return {folder: tuple(sorted(names)) for folder, names in users.items()}
+
+
 # Finds the paths, accounts, addresses and ports that the configuration of a service names. The services have
 # different formats, but all begin a line with a keyword.
 

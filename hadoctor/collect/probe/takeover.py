@@ -56,6 +56,7 @@ from hadoctor.model.pacemaker.services import (
     service_of,
     unit_name,
 )
+from hadoctor.model.pacemaker.values import boolean
 
 T = TypeVar("T")
 RESOURCES_MAX, TESTS_MAX = 300, 8
@@ -221,7 +222,21 @@ class _NodeInspector:
             needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
         ports = tuple(port for port, _ in bound)
-        return Readiness(self.node, by_id, ports, self._compared_settings(configs, settings))
+        compared = self._compared_settings(configs, settings)
+        return Readiness(self.node, by_id, ports, compared, self._mount_users(units.values()))
+
+    def _mount_users(self, units: Iterable[str]) -> dict[str, tuple[str, ...]]:
+        """Returns what keeps each mounted file system busy, if its agent may not end other processes."""
+        folders = {
+            resource.id: posixpath.normpath(setting_text(resource.param("directory")))
+            for resource in self.resources
+            if resource.id in self.running and is_agent(resource, "ocf:heartbeat:Filesystem")
+            if boolean(setting_text(resource.param("force_unmount"))) is False
+        }
+        if not folders:
+            return {}
+        users = self._ask(isolation.foreign_users, sorted({*folders.values()}), sorted(units))
+        return {id_: users[folder] for id_, folder in folders.items() if users[folder]}
 
     def _compared_settings(
         self, configs: dict[Resource, str], settings: dict[Resource, list[ConfigSetting]]

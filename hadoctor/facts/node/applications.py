@@ -293,6 +293,8 @@ class Readiness(NamedTuple):
     ports: tuple[BoundPort, ...] = ()
     settings: Mapping[str, ServiceSettings] = {}
     """The settings by the ID of the primitive."""
+    mount_users: Mapping[str, tuple[str, ...]] = {}
+    """By the ID of a mounted Filesystem without force_unmount: what uses it outside the cluster."""
 
 
 class StartObstacle(NamedTuple):
