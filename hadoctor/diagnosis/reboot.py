@@ -14,15 +14,16 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.takeover import ExaminedNode, conditions_of, with_code
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.applications import Readiness, start_obstacles
+from hadoctor.facts.node.applications import Readiness, ServiceBinds, start_obstacles
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnits
 from hadoctor.facts.node.host import NextBoot
 from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import RunningMap, differences, parse_unsigned
 from hadoctor.facts.node.services import Services, Stack, unit_of
 from hadoctor.finding import Reported, Severity
+from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import mount_points
 from hadoctor.model.reload import Requires
@@ -67,7 +68,7 @@ def predict_reboot(
     stopped, isolated, doubts, dangers = (
         [*_units_not_enabled(node)],
         [],
-        [*_doubts(node, pacemaker)],
+        [*dict.fromkeys(_doubts(node, pacemaker))],
         [],
     )
     for reported in node.findings:
@@ -165,6 +166,11 @@ def _doubts(node: ExaminedNode, pacemaker: Pacemaker) -> Iterator[str]:
         for id_, needs in readiness.needs.items():
             if any(is_below(need.name, [folder]) for need in needs):
                 yield f"'{id_}' needs {folder}, which is mounted now, but not at boot"
+    floating = {address.literal for address in floating_addresses(pacemaker)}
+    for bind in (node.fact(ServiceBinds) or ServiceBinds()).binds:
+        sysctl = f"net.ipv{6 if ':' in bind.address else 4}.ip_nonlocal_bind"
+        if sysctl in boot.unstored_sysctls and parse(bind.address) in floating:
+            yield f"{bind.program} binds {bind.address}, and {sysctl} is 1 now, but not in sysctl.d"
     running = node.fact(RunningMap)
     if boot.new_key and running and running.encrypts:
         yield f"{boot.new_key} was written after corosync started, which may still use an older key"

@@ -8,7 +8,9 @@ from collections.abc import Iterator
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.files import pacemaker_variable
 from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.network import sockets
+from hadoctor.collect.probe.query import drop_in_files
 from hadoctor.collect.probe.routes import IFUPDOWN_CONF, own_interfaces
 from hadoctor.collect.probe.tasks import file_excerpts
 from hadoctor.collect.probe.world import Mounts, World, is_absent
@@ -99,7 +101,29 @@ def next_boot(world: World) -> NextBoot | Unknown:
         key if _is_newer(world, [key], started.get("corosync")) else "",
         tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
         pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
+        tuple(_unstored_sysctls(optional(world))),
     )
+
+
+def stored_sysctl(world: World, name: str) -> dict[str, str]:
+    """Returns the files that set a kernel parameter at boot, each with its value. The last one counts."""
+    # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
+    old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
+    paths, values = [*old, *drop_in_files(world, "sysctl.d")], {}
+    for path, data in zip(paths, world.reads(paths, 1 << 16), strict=True):
+        for line in "" if isinstance(data, Unknown) else data.decode("latin-1").splitlines():
+            key, mark, value = line.strip().removeprefix("-").partition("=")
+            if mark and key.strip().replace("/", ".") == name.replace("/", "."):
+                values[path] = value.strip()
+    return values
+
+
+def _unstored_sysctls(world: World) -> Iterator[str]:
+    """Yields the kernel parameters that let services bind a floating address now, but not after a boot."""
+    for name in (f"net.ipv{family}.ip_nonlocal_bind" for family in (4, 6)):
+        is_on = world.read(f"/proc/sys/{name.replace('.', '/')}", 8) == b"1\n"
+        if is_on and next(reversed(stored_sysctl(world, name).values()), "0") != "1":
+            yield name
 
 
 def _drop_ins(world: World, unit: str) -> list[str]:

@@ -419,3 +419,5 @@ class NextBoot(NamedTuple):
     edited_units: tuple[str, ...] = ()
     """The daemons with a drop-in that was written after they started."""
     joins_on_standby: bool = False
+    unstored_sysctls: tuple[str, ...] = ()
+    """Those of `net.ipv4.ip_nonlocal_bind` and its IPv6 form that are 1 now, but not in sysctl.d."""

@@ -6,9 +6,8 @@ import os
 import re
 from collections.abc import Iterable, Iterator
 
-from hadoctor.collect.probe import query
+from hadoctor.collect.probe.boot import stored_sysctl
 from hadoctor.collect.probe.files import AGENT_STATE_FOLDER, SHARED_MEMORY
-from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, sh
 from hadoctor.defect import WrongHosts
@@ -412,9 +411,6 @@ def repair_remote_key(context: Context, files: ClusterFiles, cluster: ClusterCon
     )
 
 
-MAX_SYSCTL_SIZE = 65536
-
-
 @repairs("RES028")
 def allow_nonlocal_bind(context: Context, sysctls: Sysctls) -> Repairs:
     risk = f"any program can then bind any address; {EVERY_NODE}"
@@ -443,7 +439,7 @@ def _enable_sysctl(
     path, cures = f"/etc/sysctl.d/60-hadoctor-{label}.conf", context.about(option(name))
     if not cures:
         return
-    others = list(_files_setting(context.world, name))
+    others = list(stored_sysctl(context.world, name))
     if others or context.exists(path):
         yield context.procedure(
             title,
@@ -462,20 +458,6 @@ def _enable_sysctl(
         disruption=disruption,
         risk=risk,
     )
-
-
-def _files_setting(world: World, name: str) -> Iterator[str]:
-    wanted = {name, name.replace(".", "/")}
-    # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
-    old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
-    for path in (*old, *query.drop_in_files(world, "sysctl.d")):
-        data = world.read(path, MAX_SYSCTL_SIZE)
-        text = "" if isinstance(data, Unknown) else data.decode("latin-1")
-        for line in text.splitlines():
-            key, mark, _ = line.strip().removeprefix("-").partition("=")
-            if mark and key.strip() in wanted:
-                yield path
-                break
 
 
 HOSTS = "/etc/hosts"
