@@ -89,6 +89,25 @@ class TestConfiguration:
         assert (stop["answer"], stop["quorum"]) == ("unsafe", False)
         assert {change["action"] for change in stop["resources"]} == {"down"}
 
+    @pytest.mark.parametrize(("server", "quorum"), [("n1", False), ("n2", True), ("n9", True)])
+    def test_a_quorum_device_stops_with_its_host(self, plan, server, quorum):
+        conf = json.loads((SAVED / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+        device = f"device {{\nmodel: net\nvotes: 1\nnet {{\nhost: {server}\n}}\n}}"
+        Path("corosync.conf").write_text(conf.replace("two_node: 1", device))
+        assert plan("--stop n1 --against corosync.conf").document["stop"]["quorum"] is quorum
+
+    @pytest.mark.parametrize(
+        ("interleave", "restarts"), [("false", ["app", "data"]), ("true", ["app"])]
+    )
+    def test_the_return_of_a_clone_restarts_others(self, plan, interleave, restarts):
+        """`app` restarts because `site` moves back."""
+        clones = "".join(
+            f"primitive {name} ocf:pacemaker:Dummy\nclone all-{name} {name} meta interleave={interleave}\n"
+            for name in ("locks", "data")
+        )
+        Path("cluster.crm").write_text(f"{CLUSTER}{clones}order o Mandatory: all-locks all-data\n")
+        assert plan("--stop n1").document["stop"]["restarts_on_return"] == restarts
+
     def test_a_file_wins_and_keeps_its_format(self, plan):
         Path("reboot").write_text("pcs node standby n2\n")
         assert "move app n2 n1" in plan("reboot").actions
@@ -142,6 +161,18 @@ DISKLESS = {
     "disks": ["Diskless"],
     "peers": [{"name": "n1", "connection": "Connected", "disks": ["UpToDate"]}],
 }
+
+
+BIND = {"program": "nginx", "path": "/a", "line": "listen", "address": "10.10.0.101", "port": "80"}
+
+
+def links_down(down):
+    return {"links": [{"nodeid": 1, "link": link, "connected": link != down} for link in (0, 1)]}
+
+
+def backend(node):
+    setting = {"name": "proxy_pass", "place": "/etc/nginx/nginx.conf:9", "nodes": [node]}
+    return {"settings": {"nginx": {"settings": [setting]}}}
 
 
 @pytest.mark.real
@@ -216,6 +247,42 @@ class TestSavedFacts:
     def test_what_could_not_be_compared_is_named(self, saved, facts, text):
         assert text in str(saved(n2=facts)["not_checked"])
 
+    @pytest.mark.parametrize(
+        ("edits", "text"),
+        [
+            (
+                {"n1": {"Readiness": {"mount_users": {"nginx": ["backup.service"]}}}},
+                "backup.service",
+            ),
+            ({"n2": {"KnetLinks": links_down(0), "Pings": {"pings": []}}}, "link 0 is down"),
+            ({"n2": {"KnetLinks": links_down(1), "Pings": {"pings": []}}}, ""),
+            # The pings show that only corosync's port is blocked.
+            ({"n2": {"KnetLinks": links_down(0)}}, ""),
+            ({name: {"Readiness": backend("n1")} for name in ("n1", "n2")}, "RUN445"),
+            ({name: {"Readiness": backend("n2")} for name in ("n1", "n2")}, ""),
+        ],
+    )
+    def test_a_sign_of_trouble_prevents_a_yes(self, saved, edits, text):
+        stop = saved(**edits)
+        assert stop["answer"] == ("unknown" if text else "moves")
+        assert text in str(stop["unknown"])
+
+    @pytest.mark.parametrize(
+        ("facts", "gauges"),
+        [
+            ({}, (1, 0)),
+            ({"Readiness": {"settings": {"nginx": {}}}}, (0, 0)),
+            ({"KnetLinks": links_down(0), "Pings": {"pings": []}}, (0, 0)),
+            ({"ReplicaReports": {"required": []}}, (0, 0)),
+            ({"ReplicaReports": {"required": [{"resource": "pgsqld", "number": 1}]}}, (0, 1)),
+        ],
+    )
+    def test_the_gauges_make_the_same_checks(self, saved, cli, facts, gauges):
+        saved(n2={"ReplicaReports": {"required": [{"resource": "pgsqld", "number": 0}]}, **facts})
+        text = cli("diagnose facts --format prometheus").out
+        for name, value in zip(("survives", "outage_on"), gauges, strict=True):
+            assert f'hadoctor_{name}_node_loss{{node="n1"}} {value}' in text
+
     def test_a_busy_cluster_has_no_answer(self, saved):
         assert saved(n2={"ClusterState": {"at_work": True}})["answer"] == "unknown"
 
@@ -227,6 +294,13 @@ class TestSavedFacts:
             ({"NextBoot": {"manual_mounts": ["/etc/nginx"]}}, "'nginx' needs /etc/nginx"),
             ({"NextBoot": {"new_key": "/etc/corosync/authkey"}}, "older key"),
             ({"Firewall": {"unknown": "needs root"}}, "its firewall: needs root"),
+            (
+                {
+                    "NextBoot": {"unstored_sysctls": ["net.ipv4.ip_nonlocal_bind"]},
+                    "ServiceBinds": {"binds": [BIND]},
+                },
+                "nginx binds 10.10.0.101",
+            ),
         ],
     )
     def test_no_return_is_promised_without_evidence(self, saved, facts, text):

@@ -2,6 +2,7 @@
 pasted text."""
 
 import json
+import re
 import time
 from collections.abc import Callable
 from typing import NamedTuple
@@ -214,6 +215,24 @@ def test_the_first_line_of_a_failover(cluster):
     assert account["lost"] == [node.name]
     assert ("app", target) in [(move["resource"], move["node"]) for move in account["moves"]]
     assert account["headline"].startswith(f"{node.name} was lost and fenced; ")
+
+
+@only_with_all
+def test_the_first_line_names_what_stays_down(cluster):
+    node = cluster[holder(cluster["n1"])]
+    others = [other for other in cluster.nodes if other is not node]
+    for other in others:
+        node.run("crm_resource", "--ban", "-r", "app", "-N", other.name, check=True)
+    try:
+        node.sh(STOP, timeout=LIMIT, check=True)
+        others[0].run("crm_resource", "--wait", timeout=LIMIT, check=True)
+        assert "NOT running" in others[0].sh("crm_resource --locate -r app 2>&1").out
+        headline = report(others[0], "diagnose")["account"]["headline"]
+    finally:
+        others[0].run("crm_resource", "--clear", "-r", "app", check=True)
+        bring_back(cluster, node)
+    assert headline.startswith(f"{node.name} was stopped; ")
+    assert re.search(r"'app' (is|are) down", headline), headline
 
 
 @pytest.mark.parametrize(

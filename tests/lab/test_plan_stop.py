@@ -26,7 +26,19 @@ from .lab import Lab
 from .node import Node
 from .plan import FLOATING
 from .polling import until
-from .services import HAPROXY, LIMIT, NGINX, PAF, PGSQL, REDIS, Database, options, settle
+from .services import (
+    APACHE,
+    HAPROXY,
+    LIMIT,
+    MARIADB,
+    NGINX,
+    PAF,
+    PGSQL,
+    REDIS,
+    Database,
+    options,
+    settle,
+)
 from .soundness import status_of
 from .test_generate import described, files, installed, put
 
@@ -50,6 +62,10 @@ class State(NamedTuple):
     says: str = ""
     is_fenced: bool = False
     """Whether the stop fails, so that the node is fenced."""
+    is_doubted: bool = False
+    """Whether hadoctor only doubts that the node comes back."""
+    loss_harms: bool = False
+    """Whether a sudden loss of the node would do the same harm, so that the gauge must not say "survives"."""
 
 
 def fault(name):
@@ -85,6 +101,59 @@ def redis_needs_replica(cluster):
     assert REDIS.ask(cluster, "CONFIG SET min-replicas-to-write 1").code == 0
 
 
+def serve_quorum_device_on_active_node(cluster):
+    require(qnetd.why_not())
+    active = roles_of(cluster)["ACTIVE"]
+    device = f"model: net\nvotes: 1\nnet {{\nhost: {active.address(0)}\ntls: off\n}}"
+    for node in cluster.nodes:
+        node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT, check=True)
+        node.write(CONF, node.read(CONF).replace("two_node: 1", f"device {{\n{device}\n}}"))
+    active.write("/etc/default/corosync-qnetd", 'COROSYNC_QNETD_OPTIONS="-s off"\n')
+    active.sh("systemctl unmask corosync-qnetd; systemctl start corosync-qnetd", check=True)
+    for node in cluster.nodes:
+        units = "corosync corosync-qdevice pacemaker"
+        node.sh(f"systemctl unmask corosync-qdevice; systemctl start {units}", check=True)
+    assert until(lambda: active.sh("corosync-quorumtool | grep -c A,V").out == "2\n", bool)
+    assert until(lambda: NGINX.answers(cluster), bool, LIMIT)
+    active.sh(f"crm_resource --move -r nginx-group -N {active.name}; crm_resource --wait")
+    active.sh("crm_resource --clear -r nginx-group", check=True)
+
+
+def cut_service_network_of_standby(cluster):
+    standby = NGINX.standby(cluster)
+    cluster.switch.cut(standby.name, 0)
+    assert until(lambda: "disconnected" in standby.run("corosync-cfgtool", "-s").out, bool)
+
+
+def serve_backend_on_active_node(cluster):
+    active = NGINX.active(cluster)
+    active.sh("systemd-run /usr/bin/python3 -m http.server -d /var/www/html 9000", check=True)
+    edit = f"s|^\\s*try_files .*|proxy_pass http://{active.address(0)}:9000;|"
+    for node in cluster.nodes:
+        node.run("sed", "-i", edit, "/etc/nginx/sites-available/default", check=True)
+    active.sh("crm_resource --restart -r nginx", timeout=LIMIT, check=True)
+    assert until(lambda: NGINX.answers(cluster), bool)
+
+
+BUSY_MOUNT = (
+    "crm_resource -r mariadb-fs -p force_unmount -v false; crm_resource --wait;"
+    " systemd-run --unit=backup -p WorkingDirectory=/srv/db sleep 9999"
+)
+NOT_INTERLEAVED = (
+    "for name in locks storage; do crm configure primitive $name ocf:pacemaker:Dummy;"
+    " crm -F configure clone $name-clone $name meta interleave=false; done;"
+    " crm configure order first Mandatory: locks-clone storage-clone;"
+    " crm configure order second Mandatory: storage-clone web"
+)
+NONLOCAL_BIND = (
+    "crm -w resource stop haproxy-group; for node in $ACTIVE $STANDBY; do ssh $node"
+    " \"sysctl -w net.ipv4.ip_nonlocal_bind=1; sed -i 's/bind :443/bind 10.10.0.103:443/'"
+    # A running HAProxy would send requests to the stopped node until its health checks have failed.
+    " /etc/haproxy/haproxy.cfg; sed -i '/^ *server /{/ $node /!d}'"
+    ' /etc/haproxy/haproxy.cfg"; done; crm -F configure delete haproxy-group;'
+    " crm -F configure clone proxies haproxy meta interleave=true;"
+    " crm configure colocation with-proxy inf: haproxy-ip proxies"
+)
 RELOAD = "SELECT pg_reload_conf()"
 FLAG = (
     "crm configure primitive flag ocf:pacemaker:attribute params name=live;"
@@ -228,6 +297,52 @@ STATES = (
         fault("haproxy-no-certificate"),
         says=HAPROXY.certificate,
     ),
+    State(
+        "quorum-device-on-node",
+        options(NGINX),
+        "unsafe",
+        serve_quorum_device_on_active_node,
+        says="device stops too",
+        loss_harms=True,
+    ),
+    State(
+        "network-down-on-standby",
+        options(NGINX),
+        "unknown",
+        cut_service_network_of_standby,
+        says="link 0 is down",
+        loss_harms=True,
+    ),
+    State(
+        "backend-on-node",
+        options(NGINX),
+        "unknown",
+        serve_backend_on_active_node,
+        says="RUN445",
+        loss_harms=True,
+    ),
+    State(
+        "documents-closed-on-standby",
+        options(APACHE),
+        "unsafe",
+        "ssh $STANDBY chmod 700 /var/www/html",
+        says="www-data",
+        loss_harms=True,
+    ),
+    State(
+        "busy-mount", options(MARIADB), "unknown", BUSY_MOUNT, says="backup.service", is_fenced=True
+    ),
+    State("unforced-mount", options(MARIADB), "moves", BUSY_MOUNT.partition(" systemd-run")[0]),
+    State("not-interleaved", TWO, "yes", NOT_INTERLEAVED, "STANDBY", comes_back=True),
+    State(
+        "nonlocal-bind-not-stored",
+        options(HAPROXY),
+        "moves",
+        NONLOCAL_BIND,
+        comes_back=False,
+        is_doubted=True,
+        says="ip_nonlocal_bind",
+    ),
     State("slow-stop", TWO, "unknown", SLOW_STOP, says="OPS002", is_fenced=True),
     State(
         "module-missing-everywhere",
@@ -266,7 +381,14 @@ STATES = (
         reject_replica_between_monitors,
         says="not connected",
     ),
-    State("paf-other-hba", options(PAF), "unknown", lock_clients_out_of_replica, says="pg_hba"),
+    State(
+        "paf-other-hba",
+        options(PAF),
+        "unknown",
+        lock_clients_out_of_replica,
+        says="pg_hba",
+        loss_harms=True,
+    ),
     State("paf-asynchronous-replica", options(PAF), "yes", stop="STANDBY"),
     State(
         "paf-synchronous-replica",
@@ -293,6 +415,7 @@ STATES = (
         redis_needs_replica,
         "STANDBY",
         says="no writes",
+        loss_harms=True,
     ),
     State("pgsql", options(PGSQL), "moves", comes_back=False, says="PGSQL.lock"),
 )
@@ -338,6 +461,16 @@ def placement(node: Node) -> dict[str, set[str]]:
             names = (host.attrib["name"] for host in resource.iter("node"))
             places.setdefault(resource.attrib["id"], set()).update(names)
     return places
+
+
+def starts(node: Node) -> dict[str, str]:
+    """The number of the call that has started each resource which is running on a node."""
+    cib = ET.fromstring(node.run("cibadmin", "-Q", check=True).out)
+    return {
+        history.attrib["id"]: operation.attrib["call-id"]
+        for history in cib.iterfind(f"status/node_state[@uname='{node.name}']//lrm_resource")
+        for operation in history.iterfind("lrm_rsc_op[@operation='start']")
+    }
 
 
 def roles_of(cluster: Cluster) -> dict[str, Node]:
@@ -434,6 +567,9 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
             {"unsafe": 1, "unknown": 3}.get(state.answer, 0),
         )
         assert state.says in done.out
+        if state.loss_harms:
+            gauges = witness.hadoctor("diagnose", "--all", "--format=prometheus").out
+            assert f'hadoctor_survives_node_loss{{node="{leaving[0].name}"}} 0' in gauges
 
         shut_down(leaving, witness, is_fenced=state.is_fenced)
         assert until(lambda: is_quorate(witness) == said["quorum"], bool)
@@ -450,14 +586,24 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
             for change in said["resources"]
             if change["action"] != "continue"
         }
-        assert placement(witness) == before | moved
+        staying = {id_: nodes - {node.name for node in leaving} for id_, nodes in before.items()}
+        assert placement(witness) == staying | moved
         assert list(harms(cluster, witness)) == []
+        started_before = starts(witness)
         if state.comes_back is not None:
-            assert said["reboot"][0]["comes_back"] is state.comes_back
+            assert said["reboot"][0]["comes_back"] is (
+                None if state.is_doubted else state.comes_back
+            )
             assert comes_back(cluster, leaving[0], state.comes_back) is state.comes_back
         if state.comes_back:
             wait_idle(witness)
             assert placement(witness) == (before if said["moves_back"] else before | moved)
+            restarted = {
+                id_
+                for id_, call in starts(witness).items()
+                if started_before.get(id_, call) != call
+            }
+            assert restarted == {*said["restarts_on_return"]}
 
 
 @only_with_all

@@ -21,7 +21,12 @@ from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.cluster import Attribute, ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
 from hadoctor.facts.node.firewall import RunningService, RunningServices
-from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
+from hadoctor.facts.node.replication import (
+    CopyState,
+    ReplicaReport,
+    ReplicaReports,
+    RequiredReplicas,
+)
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.facts.node.traffic import Listener
 from hadoctor.report import FORMATS
@@ -151,9 +156,14 @@ def test_a_standby_that_pacemaker_imposes_is_not_planned(reason, planned):
 def test_survival_needs_evidence():
     available.require()
     # The address would move to a node that was not examined.
-    assert survival(diagnosis()) == {"n1": None, "n2": True, "n3": True}
-    assert set(survival(diagnosis(unknown=FenceHistory)).values()) == {None}
-    assert set(survival(diagnosis(STATE._replace(at_work=True))).values()) == {None}
+    asked = NODE.facts[ReplicaReports]._replace(required=(RequiredReplicas("pgsqld"),))
+    assert survival(diagnosis(asked)) == {"n1": None, "n2": True, "n3": True}
+    # The primary has not said whether its writes need a replica.
+    assert set(survival(diagnosis()).values()) == {None}
+    needs_both = asked._replace(required=(RequiredReplicas("pgsqld", 2),))
+    assert survival(diagnosis(needs_both))["n2"] is False
+    assert set(survival(diagnosis(asked, unknown=FenceHistory)).values()) == {None}
+    assert set(survival(diagnosis(asked, STATE._replace(at_work=True))).values()) == {None}
     without_device = NODE.facts[QuorumState]._replace(expected=5, quorum=3)
     assert set(survival(diagnosis(without_device)).values()) == {False}
     fencer = NODE.facts[FenceDevices]

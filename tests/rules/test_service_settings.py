@@ -1,4 +1,4 @@
-"""CLU011 on real configuration files. This machine is first the node alice and then bob."""
+"""CLU011 and RUN445 on real configuration files. This machine is first the node alice and then bob."""
 
 from pathlib import Path
 
@@ -10,9 +10,11 @@ from hadoctor.collect.probe.applications import LocalCluster
 from hadoctor.collect.probe.system import System
 from hadoctor.facts import Unknown, serialize
 from hadoctor.facts.node.applications import Readiness
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding
 from rules.many_nodes import clu011_service_config_differs as clu011
+from rules.many_nodes.run445_service_needs_node import service_needs_node
 from tests.scheduler.why.clusters import cib
 
 SECRET = "Medlar-52kRt"
@@ -39,7 +41,7 @@ class ThisMachine(System):
         return Unknown("it has no network file systems that matter")
 
 
-def compare(folder, monkeypatch, service, first, second):
+def compare(folder, monkeypatch, service, first, second, rule=clu011.service_config_differs):
     """Returns the findings if the nodes append these texts to the files of a service."""
     primitive, main = (text.format(folder) for text in SERVICES[service])
     cluster = read_cluster([str(cib(folder, f"primitive app {primitive}", settled=False))])
@@ -57,10 +59,11 @@ def compare(folder, monkeypatch, service, first, second):
         assert SECRET not in repr(saved)
         readiness = serialize.load(Readiness, saved)
         assert readiness.settings["app"].settings
-        peer = Peer(name, name, cluster.facts.with_({Readiness: readiness}), None)
+        facts = cluster.facts.with_({Readiness: readiness, Identity: Identity(name)})
+        peer = Peer(name, name, facts, None)
         peer.node = None
         peers.append(peer)
-    return list(clu011.service_config_differs.check(Peers(peers)))
+    return list(rule.check(Peers(peers)))
 
 
 @pytest.mark.parametrize(
@@ -121,6 +124,27 @@ def test_what_counts_as_a_difference(tmp_path, monkeypatch, service, path, first
     second = first if second is None else second
     findings = compare(tmp_path, monkeypatch, service, {path: first}, {path: second})
     assert [type(finding) for finding in findings] == [Finding] * differs
+
+
+@pytest.mark.parametrize(
+    ("text", "needed"),
+    [
+        ("proxy_pass http://10.10.0.1:9000;", ["alice"]),
+        ("fastcgi_pass bob:9000;", ["bob"]),
+        ("proxy_pass https://alice.example.com/app;", ["alice"]),
+        ("upstream app {\nserver 10.10.0.2:81;\nserver 10.10.0.2:82;\n}\nserver {\n}", ["bob"]),
+        ("upstream app {\nserver 10.10.0.1:81;\nserver 10.10.0.2:81 backup;\n}", []),
+        ("upstream app {\nserver alice:81;\nserver app.example.com;\n}", []),
+        ("proxy_pass http://app/alice/;", []),
+        ("proxy_pass http://alice-db;", []),
+        ("proxy_pass http://127.0.0.1:9000;", []),
+        ("allow 10.10.0.1;", []),
+    ],
+)
+def test_a_backend_on_one_node(tmp_path, monkeypatch, text, needed):
+    files = {"conf.d/a": text}
+    findings = compare(tmp_path, monkeypatch, "nginx", files, files, service_needs_node)
+    assert [name for finding in findings for name in finding.data.needed] == needed
 
 
 def test_the_environment_of_a_unit(tmp_path: Path) -> None:

@@ -728,6 +728,7 @@ def _copy_folder(path: str, original: os.stat_result) -> None:
 TAKEOVER_TASKS = (
     inspect_paths,
     account_ids,
+    foreign_users,
     read_settings,
     digest_settings,
     read_units,

@@ -97,7 +97,8 @@ class ReplicaReports(NamedTuple):
     others: tuple[str, ...] = ()
     """The other nodes whose answers are included."""
     required: tuple[RequiredReplicas, ...] = ()
-    """What the instances on this node require. They are only asked before planned work."""
+    """What the instances on this node require. They are only asked before planned work, and for the
+    gauges."""
 
     def combined(self, answers: Collection[ReplicaReports]) -> ReplicaReports:
         """Returns this answer with the best reports of all nodes. A replica knows more about itself than

@@ -61,6 +61,19 @@ def test_mounts() -> None:
 CONF = "totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: 192.0.2.1\n}\n}\n"
 
 
+@pytest.mark.parametrize(
+    ("now", "stored", "is_lost"),
+    [("1", "", True), ("1", "1", False), ("1", "0", True), ("0", "", False)],
+)
+def test_a_kernel_parameter_that_is_not_stored(now, stored, is_lost):
+    name = "net.ipv4.ip_nonlocal_bind"
+    files = {
+        "/proc/sys/net/ipv4/ip_nonlocal_bind": f"{now}\n",
+        "/etc/sysctl.d/ha.conf": f"{name} = {stored}\n" if stored else f"# {name} = 1\n",
+    }
+    assert booting(files).unstored_sysctls == (name,) * is_lost
+
+
 def booting(files, mounted=None, started=None, **address):
     info = {"family": "inet", "local": "192.0.2.1", "prefixlen": 24, **address}
     interfaces = json.dumps(

@@ -127,6 +127,7 @@ def test_on_another_node(
         digests = far.on_node(isolation.digest_settings, *compared)
         states = far.on_node(inspect_paths, [(str(config), "nobody")], [])
         assert far.on_node(isolation.account_ids, ["root"], []) == ({"root": 0}, {})
+        assert far.on_node(isolation.foreign_users, [str(folder)], []) == {str(folder): ()}
     assert "line 2: 'requirepas'" in test.errors[0]
     assert SECRET not in repr((test, settings, digests))
     assert digests == isolation.digest_settings(System(), *compared)
@@ -182,3 +183,29 @@ def test_only_paths_accounts_and_addresses_are_read(tmp_path: Path) -> None:
         ("ssl_key", "/etc/ssl/a.key"),
     ]
     assert settings[3].place == f"{tmp_path}/sites/shop:1"
+
+
+def test_apache_has_its_account_in_envvars(tmp_path: Path) -> None:
+    (tmp_path / "envvars").write_text("unset HOME\nexport APACHE_RUN_USER=www-data\n")
+    (tmp_path / "apache2.conf").write_text("User ${APACHE_RUN_USER}\nGroup ${APACHE_RUN_GROUP}\n")
+    (settings,) = read_settings(System(), [str(tmp_path / "apache2.conf")], [])
+    assert [setting[:2] for setting in settings[:-1]] == [("user", "www-data")]
+
+
+def test_a_shell_keeps_a_folder_busy(tmp_path: Path) -> None:
+    busy, free = tmp_path / "data", tmp_path / "dat"
+    busy.mkdir()
+    leader, follower = os.openpty()
+    command = ["setsid", "--ctty", "sh", "-c", "echo; read line"]
+
+    class OutsideOfUnits(System):
+        def read(self, path, size=4096):
+            return b"0::/user.slice\n" if path.endswith("/cgroup") else super().read(path, size)
+
+    with subprocess.Popen(command, cwd=busy, stdin=follower, stdout=subprocess.PIPE) as shell:
+        shell.stdout.readline()
+        users = isolation.foreign_users(OutsideOfUnits(), [str(busy), str(free)], [])
+        os.write(leader, b"\n")
+    os.close(leader)
+    os.close(follower)
+    assert users == {str(busy): ("sh on a terminal",), str(free): ()}
