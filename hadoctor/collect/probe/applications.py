@@ -41,6 +41,7 @@ from hadoctor.facts.node.applications import (
 )
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, read_binds
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import CONFIG_FILES
 from hadoctor.target import DEFAULTS
@@ -341,7 +342,9 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
     locations = sorted({path for paths in CONFIG_FILES.values() for path in paths.split()})
     # A file that does not exist gets no digest.
     paths = [path for location in locations for path in _expand_folder(world, location)]
-    own = tuple(host_names_and_addresses(world))
+    # A floating address is the same in the files of all nodes, although only one node has it.
+    floating = _floating_addresses(optional(world))
+    own = tuple(word for word in host_names_and_addresses(world) if word not in floating)
     hashes = world.on_node(
         file_digests, paths[:SERVICE_CONFIGS_FILES_MAX], SERVICE_CONFIGS_SIZE_MAX, own
     )
@@ -354,6 +357,13 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
     return ServiceConfigs(
         tuple(ServiceConfig(path, digest, plain.get(path, "")) for path, digest in hashes.items())
     )
+
+
+def _floating_addresses(world: World) -> set[bytes]:
+    text = read_cib(world)
+    pacemaker = None if isinstance(text, Unknown) else pacemaker_of(text, DEFAULTS)
+    addresses = floating_addresses(pacemaker) if pacemaker else ()
+    return {str(address.literal).encode() for address in addresses if address.literal}
 
 
 def _expand_folder(world: World, location: str) -> list[str]:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
+
 from hadoctor.collect.probe.applications import service_configs
+from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.routes import read_networks
 from hadoctor.collect.probe.tasks import content_digest
 from hadoctor.facts import Unknown
@@ -43,6 +46,25 @@ def test_the_files_that_are_there() -> None:
         {"ip -j addr": ADDRESSES},
     )
     assert [one.path for one in service_configs(asked).files] == ["/etc/exports"]
+
+
+def test_a_floating_address_is_not_the_hosts_own() -> None:
+    cib = (
+        "<cib><configuration><crm_config/><nodes/><resources>"
+        "<primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes id='p'>"
+        "<nvpair id='ip' name='ip' value='10.0.0.100'/></instance_attributes></primitive>"
+        "</resources><constraints/></configuration></cib>"
+    )
+
+    def digest(*addresses: str) -> str:
+        info = [{"family": "inet", "local": address, "prefixlen": 24} for address in addresses]
+        interfaces = [{"ifindex": 2, "ifname": "eth0", "flags": ["UP"], "addr_info": info}]
+        config = f"bind 10.0.0.100:80\nserver app {addresses[0]}:81\n"
+        files = {"/etc/haproxy/haproxy.cfg": config, CIB_PATH: cib}
+        (file,) = service_configs(world(files, {"ip -j addr": json.dumps(interfaces)})).files
+        return file.digest
+
+    assert digest("10.0.0.1", "10.0.0.100") == digest("10.0.0.2")
 
 
 def test_networks() -> None:
