@@ -33,7 +33,12 @@ from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, strip_log_prefix
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.logs.unread import after_level
-from hadoctor.facts.node.cluster import ClusterState, by_resource, without_instance_number
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    by_resource,
+    stopped_resources,
+    without_instance_number,
+)
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.gaps import timed_out
 from hadoctor.facts.node.links import KnetLinks
@@ -769,14 +774,9 @@ def _move_clauses(
 
 
 def _moved_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
-    """Yields a clause for the resources of an incident that are still down, and one for those that now run on
-    each other node. Only a resource with an outage on a lost node is known to have moved."""
-    affected = {outage.resource for outage in incident.outages}
-    down = (
-        resource.id
-        for resource in by_resource(state)
-        if resource.id in affected and not resource.nodes and not resource.is_fencing
-    )
+    """Yields a clause for the resources that are down, and one for those of an incident that now run on each
+    other node. Only a resource with an outage on a lost node is known to have moved."""
+    down = (name for name, resource in stopped_resources(state).items() if resource.should_run)
     if names := [*down]:
         yield f"{quoted(names)} {'are' if names[1:] else 'is'} down"
     moved = {outage.resource for outage in incident.outages if outage.before in incident.lost}
