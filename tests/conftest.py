@@ -17,7 +17,8 @@ from hypothesis.internal.conjecture import providers
 
 from hadoctor.model.pacemaker.services import set_site_services
 from tests import quick
-from tests.extent import EVERYTHING, rounds
+from tests.extent import EVERYTHING, only_with_all, rounds
+from tests.left_to_lab import left_to_lab
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
 from tests.remembered import remembered_scheduler  # noqa: F401 pytest finds fixtures by name
 from tests.required import require
@@ -110,6 +111,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     left_out = {*filterfalse(selection.selected, items), *_repetitions(items)}
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [one for one in items if one not in left_out]
+    for item in left_to_lab(items):
+        item.add_marker(only_with_all)
     for item in items:
         for mark in quick.marks(item.path) + ["real"] * ("each_stack" in item.fixturenames):
             item.add_marker(mark)
