@@ -170,7 +170,7 @@ def _doubts(node: ExaminedNode, pacemaker: Pacemaker) -> Iterator[str]:
     for bind in (node.fact(ServiceBinds) or ServiceBinds()).binds:
         sysctl = f"net.ipv{6 if ':' in bind.address else 4}.ip_nonlocal_bind"
         if sysctl in boot.unstored_sysctls and parse(bind.address) in floating:
-            yield f"{bind.program} binds {bind.address}, and {sysctl} is 1 now, but not in sysctl.d"
+            yield f"{bind.program} binds {bind.address}, but {sysctl}=1 is not saved in sysctl.d"
     running = node.fact(RunningMap)
     if boot.new_key and running and running.encrypts:
         yield f"{boot.new_key} was written after corosync started, which may still use an older key"

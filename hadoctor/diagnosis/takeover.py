@@ -254,11 +254,11 @@ class TakeoverJudge:
             if answers and not any(
                 (*answers, *(ping.answered for ping in pings if ping.link == link))
             ):
-                yield f"clients may not reach '{id_}' on {name}: link {link} is down in its network"
+                yield f"clients may not reach '{id_}' on {name}: link {link} is down in that subnet"
 
     def _uncompared(self, id_: str, source: str, target: str) -> Iterator[str]:
-        """Yields what could not be compared between the node that serves a resource and its next one. No
-        finding about that is no evidence that they agree."""
+        """Yields what could not be compared between the node that serves a resource and the one that takes
+        it over. The rules report no difference then, although there may be one."""
         if source == target:
             return
         for name in (target, source):

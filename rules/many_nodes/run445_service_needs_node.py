@@ -86,7 +86,7 @@ def service_needs_node(peers: Peers) -> Findings:
             if places:
                 user, place = next(iter(places.items()))
                 yield Finding(
-                    f"'{resource.id}' on {user.name} uses a server that only {server.name} has",
+                    f"'{resource.id}' on {user.name} needs a server that runs only on {server.name}",
                     at=place,
                     why=f"the cluster does not move that server, so requests fail without {server.name}",
                     fix=guided(

@@ -175,7 +175,9 @@ def with_settled_state(
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
     if not isinstance(cluster, ClusterState):
         return node
-    probes = [Probe(ClusterState, "controller", partial(_with_controller, cluster))] * controller
+    probes = []
+    if controller:
+        probes.append(Probe(ClusterState, "controller", partial(_with_controller, cluster)))
     if isinstance(replicas, ReplicaReports) and replicas.node:
         probes.append(Probe(ReplicaReports, "replication", partial(with_planned_work, replicas)))
     watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)

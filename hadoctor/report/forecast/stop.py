@@ -113,7 +113,9 @@ def _headline(plan: StopPlan) -> str:
         return f"{text}; but {listed(stuck)} will need help after a reboot"
     if doubtful := [reboot.node for reboot in plan.reboots if reboot.doubts]:
         return f"{text}; but {listed(doubtful)} may need help after a reboot"
-    return f"{text}; but the return restarts resources" if plan.restarted_on_return else text
+    if plan.restarted_on_return:
+        return f"{text}; but resources will restart when you bring {nodes} back"
+    return text
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
