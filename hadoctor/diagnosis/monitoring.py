@@ -286,7 +286,7 @@ def _can_serve(
     # For an agent that hadoctor does not know, the promotion score is all the evidence that there can be.
     by_score = {id_ for id_, replication in judge.replications.items() if not replication.kind}
     is_open = any(
-        change.doubts or (change.unchecked and change.resource not in by_score)
+        change.doubts or change.unknown or (change.unchecked and change.resource not in by_score)
         for change in changes
     )
     return None if is_open or any(judge.lost_servers()) else True

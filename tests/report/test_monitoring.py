@@ -160,6 +160,7 @@ def test_survival_needs_evidence():
     assert survival(diagnosis(asked)) == {"n1": None, "n2": True, "n3": True}
     # The primary has not said whether its writes need a replica.
     assert set(survival(diagnosis()).values()) == {None}
+    assert survival(diagnosis(unknown=ReplicaReports))["n2"] is None
     needs_both = asked._replace(required=(RequiredReplicas("pgsqld", 2),))
     assert survival(diagnosis(needs_both))["n2"] is False
     assert set(survival(diagnosis(asked, unknown=FenceHistory)).values()) == {None}
