@@ -17,11 +17,12 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.applications import Need, NeedKind, Readiness, start_obstacles
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import Firewall, RunningServices
-from hadoctor.facts.node.links import LinkHealth
+from hadoctor.facts.node.links import KnetLinks, LinkHealth, RingAddresses
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Reported, Severity
+from hadoctor.model.address import Literal
 from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.moves import ActiveNodes
@@ -231,16 +232,15 @@ class TakeoverJudge:
             doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
         )
 
+    def _floating_address(self, id_: str) -> Literal | None:
+        addresses = floating_addresses(self.pacemaker)
+        return next((address.literal for address in addresses if address.resource.id == id_), None)
+
     def _dead_networks(self, id_: str, name: str) -> Iterator[str]:
         """Yields a doubt if a node reaches no other node in the network of a floating address."""
         node = self.node(name)
         interfaces, health = node.fact(Interfaces), node.fact(LinkHealth)
-        floating = (
-            address.literal
-            for address in floating_addresses(self.pacemaker)
-            if address.resource.id == id_
-        )
-        if not (interfaces and health and (literal := next(floating, None))):
+        if not (interfaces and health and (literal := self._floating_address(id_))):
             return
         near = {str(own.literal) for own in interfaces.in_network_of(literal)}
         pings = (node.fact(Pings) or Pings(())).pings
@@ -267,6 +267,13 @@ class TakeoverJudge:
                 yield f"the settings of '{id_}': {settings.unread[0]} could not be read on {name}"
                 break
         facts = self.node(target).facts
+        rings = facts.get(RingAddresses)
+        # If corosync has only one link, the node's membership shows that it works.
+        if self._floating_address(id_) and (isinstance(rings, Unknown) or rings.links[1:]):
+            for fact in (rings, facts.get(Interfaces), facts.get(KnetLinks)):
+                if isinstance(fact, Unknown):
+                    yield f"whether the network of '{id_}' works on {target}: {fact.why}"
+                    break
         for service in (self.node(source).fact(RunningServices) or RunningServices()).services:
             if service.resource == id_ and (
                 why := service.why_access_unknown(facts.get(Firewall), facts.get(Interfaces))

@@ -238,6 +238,7 @@ class TestSavedFacts:
         [
             ({"Firewall": {"unknown": "needs root"}}, "clients of 'nginx': needs root"),
             ({"Firewall": {"iptables": QUEUED}}, "firewall of n2 accepts the clients of 'nginx'"),
+            ({"KnetLinks": {"unknown": "timeout"}}, "network of 'nginx-ip' works on n2: timeout"),
             (
                 {"Readiness": {"settings": {"nginx": {"unread": ["/etc/nginx/site.conf"]}}}},
                 "/etc/nginx/site.conf could not be read on n2",
