@@ -109,6 +109,8 @@ def _repetitions(items: list[pytest.Item]) -> Iterator[pytest.Item]:
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     left_out = {*filterfalse(selection.selected, items), *_repetitions(items)}
+    if config.getoption("markexpr") == quick.MARKS:
+        left_out.update(quick.further_cases(items))
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [one for one in items if one not in left_out]
     for item in left_to_lab(items):

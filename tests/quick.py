@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+
+import pytest
 
 HERE = Path(__file__).parent
 MARKS = "not real and not slow"
 """How `make quick` selects its tests."""
+
+CASES = 2
+"""How many cases of each test function it runs."""
+ALL_CASES = HERE / "rules/test_pages.py"
+"""The exception: each case there is another rule."""
 
 REAL = ("daemon", "differential", "lab", "shell", "stacks", "scheduler/verdict")
 """Folders whose tests need the real programs, root or namespaces."""
@@ -64,3 +73,12 @@ def marks(path: Path) -> list[str]:
     """The marks of all tests in this file or folder."""
     real = f"{path}/".startswith(_REAL_FOLDERS)
     return ["real"] * real + ["slow"] * (path in SLOW_FILES)
+
+
+def further_cases(items: Iterable[pytest.Item]) -> Iterator[pytest.Item]:
+    """The cases of each function after its first ones."""
+    seen: Counter[tuple[object, str]] = Counter()
+    for item in items:
+        seen[item.parent, item.originalname] += 1
+        if seen[item.parent, item.originalname] > CASES and item.path != ALL_CASES:
+            yield item

@@ -48,6 +48,7 @@ per-file-ignores = { "lab/*" = ["SEC"] }
     assert config.per_file_ignores == {"lab/*": ("SEC",)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "said"),
     [
@@ -70,6 +71,7 @@ def test_mistakes(tmp_path: Path, text: str, said: str) -> None:
     assert said.encode() in done.stderr
 
 
+@pytest.mark.slow
 def test_used_by_check(tmp_path: Path) -> None:
     file = tmp_path / "hadoctor.toml"
     file.write_text('severity = { COR006 = "info" }\nselect = ["COR006"]\n')

@@ -218,6 +218,7 @@ def test_nesting_as_deep_as_libxml2() -> None:
     assert problem(b"<a>" * 100_000).message == "elements are nested more than 257 deep"
 
 
+@pytest.mark.slow
 def test_many_attributes() -> None:
     text = "<a " + " ".join(f'a{n}="{n}"' for n in range(100_000)) + "/>"
     element = root(read(text))

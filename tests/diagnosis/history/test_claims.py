@@ -5,6 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from hadoctor.collect.logs import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
 
@@ -47,6 +49,7 @@ def test_rings_of_separate_clusters_show_no_clock_error(tmp_path):
     assert not build_history(logs).skews
 
 
+@pytest.mark.slow
 def test_the_history_does_not_depend_on_the_hash_seed():
     logs = sorted((FIXTURES / "same-second").glob("*.log"))
     outputs = {

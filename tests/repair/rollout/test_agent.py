@@ -13,6 +13,7 @@ from hadoctor.repair.sessions import AGENT
 from tests import old_python, required
 
 
+@pytest.mark.real
 def test_python_3_6(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     required.require("needs root" if os.geteuid() else None)
     monkeypatch.setattr(route, "PYTHONS", old_python.needed())

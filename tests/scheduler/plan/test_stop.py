@@ -25,6 +25,7 @@ main(["plan", "new", "--against", "old"])
 """
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
 def test_no_folder_is_left(number, tmp_path):
     available.require()
