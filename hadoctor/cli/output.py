@@ -10,8 +10,10 @@ import stat
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
+from weakref import WeakSet
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.inputs.foreign import COMPANIONS
@@ -266,6 +268,21 @@ def print_side_notes(report: Report, options: Options) -> None:
 
 _COMPANION_FOLDERS = ("service.d", "default", "sysconfig")
 """The folders with files that are read together with a corosync.conf."""
+_WATCHED_FILES: WeakSet[WatchedFile] = WeakSet()
+
+
+@cache
+def _add_audit_hook() -> None:
+    """Adds one hook for all files. A hook cannot be removed, and each one slows down the whole process, which
+    may run many commands."""
+
+    def notice_reads(event: str, arguments: tuple[Any, ...]) -> None:
+        # Python raises the audit event "open" with the arguments path, mode and flags.
+        if event == "open" and arguments[2] & os.O_ACCMODE == os.O_RDONLY:
+            for file in _WATCHED_FILES:
+                file.notice_read(arguments[0])
+
+    sys.addaudithook(notice_reads)
 
 
 class WatchedFile:
@@ -276,13 +293,13 @@ class WatchedFile:
         self._path = path
         self._state = os.stat(path)
         self._opened = False
-        sys.addaudithook(self._audit_hook)
+        _WATCHED_FILES.add(self)
+        _add_audit_hook()
 
-    def _audit_hook(self, event: str, arguments: tuple[Any, ...]) -> None:
-        # Python raises the audit event "open" with the arguments path, mode and flags.
-        if event == "open" and arguments[2] & os.O_ACCMODE == os.O_RDONLY:
-            with suppress(OSError, ValueError):
-                self._opened |= os.path.samestat(os.stat(arguments[0]), self._state)
+    def notice_read(self, path: str | int) -> None:
+        """Records that the run opens a path or a file descriptor for reading."""
+        with suppress(OSError, ValueError):
+            self._opened |= os.path.samestat(os.stat(path), self._state)
 
     def refuse_if_read(self, named: Iterable[str], searched: Iterable[str] | None = None) -> None:
         """Ends the program if the file is an input of the run. `named` has the inputs that are known by
