@@ -168,6 +168,10 @@ def _masked_scan(scan: Scan, masks: Masks) -> Scan:
     return scan._replace(text=text.encode())
 
 
+def _is_saved_facts(head: bytes) -> bool:
+    return b'"hadoctor-facts' in head[:200]
+
+
 class _Configurations:
     """The configurations next to the logs, or pasted among them. An agent may have logged their passwords."""
 
@@ -179,12 +183,14 @@ class _Configurations:
 
     def collecting(self, content: Iterable[bytes]) -> Iterator[bytes]:
         """Yields the chunks of a file, and keeps the configurations in them."""
-        last_line = b"\n"
+        last_line, is_saved = b"\n", False
         for number, chunk in enumerate(content):
+            is_saved = is_saved if number else _is_saved_facts(chunk)
             if b"<nvpair" in chunk or b"<nvpair" in last_line:
                 self._add_xml(last_line + chunk)
-            # Telling crm and pcs text from a log is too slow for the whole of a large file.
-            if number < 2 and _SHELL_CONFIGURATION.search(chunk):
+            # Telling crm and pcs text from a log is too slow for the whole of a large file. Saved facts
+            # are JSON, in which no line is such text.
+            if number < 2 and not is_saved and _SHELL_CONFIGURATION.search(chunk):
                 self._add_shell_text(chunk)
             end = chunk.rfind(b"\n")
             last_line = chunk[end:] if end >= 0 else b"\n<>" + (last_line + chunk)[-4096:]
@@ -344,7 +350,7 @@ class _LogReader:
         # The magic number of zstd.
         if head.startswith(b"\x28\xb5\x2f\xfd"):
             raise UnpackError("the compression method is not supported: unpack it first")
-        if b'"hadoctor-facts' in head[:200]:
+        if _is_saved_facts(head):
             self._read_saved_facts(name, content)
         elif basename(name) == "corosync.conf":
             self._read_metadata(name, next(content, b""))
