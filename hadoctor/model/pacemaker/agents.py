@@ -274,7 +274,12 @@ def _parse_entry(cls: str, provider: str, table: str, start: int) -> Agent:
 
 def names() -> Iterator[str]:
     """Returns the full names of all known agents, e.g. ocf:heartbeat:IPaddr2 and stonith:fence_ipmilan."""
-    return iter(dict.fromkeys((*_names_in_folder(""), *_names_in_folder(_UPSTREAM), *ALIASES)))
+    return iter(_all_names())
+
+
+@cache
+def _all_names() -> tuple[str, ...]:
+    return tuple(dict.fromkeys((*_names_in_folder(""), *_names_in_folder(_UPSTREAM), *ALIASES)))
 
 
 def _names_in_folder(folder: str) -> Iterator[str]:
