@@ -11,6 +11,7 @@ from shutil import which
 
 import pytest
 
+from tests.cli import here
 from tests.daemon.fixtures import CORPUS
 
 GOOD = CORPUS / "good-knet-3n-01.conf"
@@ -71,9 +72,9 @@ def test_streams_that_take_nothing(streams: str, code: int) -> None:
     ids=lambda value: " ".join(map(str, value))[-40:] if isinstance(value, list) else None,
 )
 def test_exit_codes(arguments: list[str | Path], code: int) -> None:
-    done = hadoctor(*arguments)
+    done = here.hadoctor(*arguments, cwd=Path.cwd())
     assert done.returncode == code, (done.stdout, done.stderr)
-    assert b"Traceback" not in done.stderr
+    assert "Traceback" not in done.stderr
 
 
 def test_standard_input_has_a_name() -> None:
