@@ -184,7 +184,7 @@ def test_the_loss_of_a_node(cluster, loss):
     assert "Tr0ub4dor" not in facts
     for cause in causes[0], causes[2]:
         assert cause["incident"]["cause"] in cause["message"]
-        assert cause["incident"]["trigger"] == loss.trigger
+        assert cause["incident"]["trigger"] == loss.trigger, json.dumps(cause, indent=1)
     for cause in causes:
         trigger, *nodes = identity(cause["incident"])
         assert trigger in (loss.trigger, loss.in_journal)
