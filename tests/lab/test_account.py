@@ -168,8 +168,12 @@ def test_the_loss_of_a_node(cluster, loss):
     try:
         observer.sh(f"logger -t sudo 'alice : PWD=/ ; USER=root ; COMMAND={PRIVATE}'", check=True)
         paste(observer, [one for one in cluster.nodes if one.pid], began)
-        observer.hadoctor("show", "facts", "--all", "-o", f"/tmp/{loss.name}", timeout=LIMIT)
+        shown = observer.hadoctor(
+            "show", "facts", "--all", "-o", f"/tmp/{loss.name}", timeout=LIMIT
+        )
         saved = observer.sh(f"ls /tmp/{loss.name}/*.json").out.split()
+        # Only the lost node's own log has the cause of some faults.
+        assert not node.pid or f"/tmp/{loss.name}/{node.name}.json" in saved, shown
         facts = observer.read(f"/tmp/{loss.name}/{observer.name}.json")
         causes = [
             agreed_cause(observer, node.name, *source) for source in (["--all"], [PASTE], saved)
