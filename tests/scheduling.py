@@ -27,6 +27,7 @@ LONGEST = """
     collect/remote/
     pcs/test_parity pcs/test_convert pcs/test_resources_ pcs/test_constraints_
     scheduler/why/ report/html/
+    test_architecture
     test_hostile syntax/test_corosync generate/test_against generate/test_values cli/test_pre_commit
     shell/test_oracle pcs/test_config test_readme docs/ scheduler/plan/test_changes
     engine/test_fix.py
@@ -34,6 +35,10 @@ LONGEST = """
     """.split()
 """Prefixes of the files that take longest. They come first, so that none of them runs alone in the
 end."""
+READ_THE_SOURCE = """
+    test_architecture test_distributions commands/test_source facts/test_unknown rules/test_english
+    """.split()
+"""These files share the syntax trees of all of the source, so one worker runs them."""
 _STACK = re.compile(rf"\b(?:{'|'.join(name for name, one in STACKS.items() if one.suite)})\]$")
 
 
@@ -46,6 +51,8 @@ class Scheduling(LoadFileScheduling):
     """A unit of work is one file on one stack, because those tests share clusters and oracles."""
 
     def _split_scope(self, nodeid: str) -> str:
+        if nodeid.partition(".py")[0].removeprefix("tests/") in READ_THE_SOURCE:
+            return "tests/test_architecture.py"
         return " ".join([super()._split_scope(nodeid), *_STACK.findall(nodeid)])
 
     def _assign_work_unit(self, node: WorkerController) -> None:

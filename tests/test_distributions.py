@@ -21,7 +21,7 @@ from hadoctor.repair.planners.site import distribution_lines
 from .distributions import Constructed
 from .model.firewall.recorded import KNET
 from .repair.planning import diagnosed
-from .test_architecture import FILES, PACKAGE, RULE_FILES, tree_of
+from .test_architecture import FILES, PACKAGE, RULE_FILES, nodes_of, tree_of
 
 CONF = Constructed("proxmox").read(LOCAL_CONF).decode()
 FOR_PACEMAKER = re.compile(
@@ -181,7 +181,7 @@ def test_there_is_no_second_list() -> None:
     )
     texts = [("install.sh", (PACKAGE / "generate" / "install.sh").read_text())]
     for path in set(FILES + RULE_FILES) - {PACKAGE / "model" / "distributions.py"}:
-        nodes = list(ast.walk(tree_of(path)))
+        nodes = nodes_of(tree_of(path))
         docs = {node.value for node in nodes if isinstance(node, ast.Expr)}
         texts += [
             (path.name, str(n.value))

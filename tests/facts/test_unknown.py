@@ -11,6 +11,7 @@ import pytest
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.wire import dump_unknown, load_unknown
+from tests.test_architecture import nodes_of, tree_of
 
 ROOT = Path(__file__).parents[2]
 
@@ -83,7 +84,7 @@ def test_code_asks_for_the_kind_of_a_reason() -> None:
         f"{path.relative_to(ROOT)}:{node.lineno}"
         for path in files
         if "report" not in path.parts
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        for node in nodes_of(tree_of(path))
         if isinstance(node, (ast.Compare, ast.Call)) and reads_reason(node)
     ]
     assert places == []

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.test_architecture import tree_of
+
 ROOT = Path(__file__).parents[2]
 PLAIN = (
     "hadoctor",
@@ -95,9 +97,7 @@ def test_plain_english(place: str) -> None:
     files = sorted(path.rglob("*.py")) if path.is_dir() else [path]
     assert files
     found = [
-        f"{file.relative_to(ROOT)}, {fault}"
-        for file in files
-        for fault in faults(ast.parse(file.read_text(encoding="utf-8")))
+        f"{file.relative_to(ROOT)}, {fault}" for file in files for fault in faults(tree_of(file))
     ]
     assert found == [], "\n".join(["", *found])
 
