@@ -94,6 +94,11 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
+def pytest_sessionfinish() -> None:
+    """pytest would now collect garbage several times, until xdist interrupts the worker."""
+    gc.freeze()
+
+
 def _repetitions(items: list[pytest.Item]) -> Iterator[pytest.Item]:
     """The tests that a further stack only repeats with LAB=all: three out of four in each file. A
     test that has `each_stack` as a parameter always runs on each. The lab has a list of its own."""
