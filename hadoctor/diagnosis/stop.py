@@ -21,7 +21,7 @@ from hadoctor.diagnosis.takeover import (
     conditions_of,
     unless_intended,
 )
-from hadoctor.facts import Facts
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness
 from hadoctor.facts.node.cluster import ClusterState
@@ -40,10 +40,15 @@ from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan import PlanOutcome
-from hadoctor.scheduler.plan.stop import predict_handover, quorum_after_stop, with_stopped_offline
+from hadoctor.scheduler.plan.stop import (
+    corosync_members,
+    predict_handover,
+    quorum_after_stop,
+    with_stopped_offline,
+)
 from hadoctor.scheduler.preview import Situation
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.verdict.survive import RemainingQuorum, quorum_assumption
+from hadoctor.scheduler.verdict.survive import RemainingQuorum
 
 WAIT_SECONDS = 600
 """The limit of the waits among the printed commands."""
@@ -78,6 +83,7 @@ class StopPlan(NamedTuple):
     unknown: tuple[str, ...] = ()
     """What would have to be known for a yes."""
     quorum: RemainingQuorum | None = None
+    """None if it is unknown whether the other nodes keep quorum."""
     can_fence: bool | None = None
     fencing: str = ""
     changes: tuple[ResourceChange, ...] = ()
@@ -188,8 +194,13 @@ class _StopJudge:
         self.members = [node for node in self.state.nodes if node.type == "member"]
         self.online = [node.name for node in self.members if node.online]
         self.staying = [name for name in self.online if name not in leaving]
-        self.quorum = quorum_after_stop(cluster.facts, self.state, leaving)
-        self.keeps_running = self.quorum.quorate or self._property("no-quorum-policy") == "ignore"
+        in_corosync = corosync_members(cluster.situation.cib)
+        self.quorum = quorum_after_stop(cluster.facts, self.state, leaving, in_corosync)
+        self.ignores_quorum = self._property("no-quorum-policy") == "ignore"
+        # An unknown quorum is simulated as kept: what goes wrong even then is a certain no.
+        self.keeps_running = (
+            self.ignores_quorum or isinstance(self.quorum, Unknown) or self.quorum.quorate
+        )
         self.handover = predict_handover(
             scheduler, cluster.situation, self.state, leaving, quorate=self.keeps_running
         )
@@ -227,6 +238,9 @@ class _StopJudge:
                 f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
             )
         doubts = [why for change in changes for why in change.doubts]
+        if isinstance(self.quorum, Unknown):
+            question = f"whether quorum holds: {self.quorum.why}"
+            (unchecked if self.ignores_quorum else doubts).insert(0, question)
         doubts += self.takeover.lost_servers()
         doubts += (why for name in self.leaving for why in self._busy_mounts(name))
         stopping = {change.resource for change in changes}
@@ -246,7 +260,7 @@ class _StopJudge:
             self.cluster.live,
             tuple(dict.fromkeys(objections)),
             tuple(dict.fromkeys(unknown)),
-            self.quorum,
+            None if isinstance(self.quorum, Unknown) else self.quorum,
             *self._fencing(fencing_lost),
             changes,
             reboots,
@@ -263,7 +277,7 @@ class _StopJudge:
     def _cluster_objections(self) -> Iterator[str]:
         if not self.staying:
             yield "no other node is online"
-        elif not self.keeps_running:
+        elif isinstance(self.quorum, RemainingQuorum) and not self.keeps_running:
             yield f"{listed(self.staying)} would lose quorum ({self.quorum.votes})"
         for name in sorted(self.handover.fenced):
             yield f"the cluster would fence {name}"
@@ -396,6 +410,8 @@ class _StopJudge:
         )
         if lost or broken:
             return False, (*lost, *broken)[0]
+        if isinstance(self.quorum, Unknown) and not self.ignores_quorum:
+            return None, "is possible only if quorum holds"
         if self.staying[1:]:
             return True, f"{listed(self.staying)} can still fence each other"
         return True, f"{self.staying[0]} can fence {listed(self.leaving)} if the stop fails"
@@ -443,9 +459,6 @@ class _StopJudge:
 
     def _assumptions(self) -> Iterator[str]:
         yield from self.cluster.situation.assumed
-        conf = self.cluster.facts.get(Corosync)
-        assumption = quorum_assumption(
-            len(self.members), conf if isinstance(conf, Corosync) else None
-        )
-        if assumption and self.votes is None:
-            yield assumption
+        is_counted = self.votes is None and not isinstance(self.quorum, Unknown)
+        if is_counted and not isinstance(self.cluster.facts.get(Corosync), Corosync):
+            yield "every node has one vote, and there is no quorum device (no corosync.conf given)"

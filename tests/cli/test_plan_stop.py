@@ -16,6 +16,7 @@ from tests.scheduler.plan.planning import CLUSTER, Planned
 from tests.scheduler.verdict import available
 
 SAVED = Path(__file__).parents[2] / "fixtures/planned-stop"
+THREE_NODES = SAVED.with_name("planned-stop-quorum")
 
 
 @pytest.mark.parametrize(
@@ -50,10 +51,13 @@ def test_commands_that_stop_a_node(command, nodes):
 def plan(cli, capsys):
     available.require()
     Path("cluster.crm").write_text(CLUSTER)
+    conf = json.loads((SAVED / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+    Path("corosync.conf").write_text(conf)
 
-    def run(line, against="cluster.crm", form="json"):
+    def run(line, against="cluster.crm corosync.conf", form="json"):
+        inputs = [f"--against={path}" for path in shlex.split(against)]
         with pytest.raises(SystemExit) as end:
-            main(["plan", *shlex.split(line), "--against", against, "--format", form])
+            main(["plan", *shlex.split(line), *inputs, "--format", form])
         out, err = capsys.readouterr()
         return Planned(end.value.code, out or err)
 
@@ -82,19 +86,38 @@ class TestConfiguration:
         assert done.document["stop"]["commands"] == {"stop": [], "return": []}
         assert plan("'crm resource stop site' --fail-on unsafe").code == 1
 
+    @pytest.mark.parametrize(
+        ("line", "file", "answer", "code"),
+        [
+            pytest.param("--stop b", "c-is-offline.xml", "unsafe", 1, id="another is offline"),
+            pytest.param("--stop c", "c-is-offline.xml", "yes", 0, id="the offline node"),
+            pytest.param("--stop b --stop c", "three.crm", "unsafe", 1, id="two of three"),
+            pytest.param("--stop b", "three.crm", "yes", 0, id="one of three"),
+        ],
+    )
+    def test_votes_are_counted_without_corosync_conf(self, plan, line, file, answer, code):
+        done = plan(line, shlex.quote(str(THREE_NODES / file)))
+        stop = done.document["stop"]
+        assert (stop["answer"], stop["quorum"], done.code) == (answer, answer == "yes", code)
+
+    def test_two_nodes_need_corosync_conf_for_a_yes(self, plan):
+        stop = plan("--stop n1", "cluster.crm").document["stop"]
+        assert (stop["answer"], stop["quorum"], stop["fencing"]) == ("unknown", None, None)
+        assert "add corosync.conf" in stop["unknown"][0]
+
     def test_corosync_conf_decides_on_quorum(self, plan):
-        conf = json.loads((SAVED / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+        conf = Path("corosync.conf").read_text()
         Path("corosync.conf").write_text(conf.replace("two_node: 1", ""))
-        stop = plan("--stop n1 --against corosync.conf").document["stop"]
+        stop = plan("--stop n1").document["stop"]
         assert (stop["answer"], stop["quorum"]) == ("unsafe", False)
         assert {change["action"] for change in stop["resources"]} == {"down"}
 
-    @pytest.mark.parametrize(("server", "quorum"), [("n1", False), ("n2", True), ("n9", True)])
+    @pytest.mark.parametrize(("server", "quorum"), [("n1", False), ("n2", None), ("n9", None)])
     def test_a_quorum_device_stops_with_its_host(self, plan, server, quorum):
-        conf = json.loads((SAVED / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+        conf = Path("corosync.conf").read_text()
         device = f"device {{\nmodel: net\nvotes: 1\nnet {{\nhost: {server}\n}}\n}}"
         Path("corosync.conf").write_text(conf.replace("two_node: 1", device))
-        assert plan("--stop n1 --against corosync.conf").document["stop"]["quorum"] is quorum
+        assert plan("--stop n1").document["stop"]["quorum"] is quorum
 
     @pytest.mark.parametrize(
         ("interleave", "restarts"), [("false", ["app", "data"]), ("true", ["app"])]
