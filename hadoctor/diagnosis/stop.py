@@ -27,6 +27,8 @@ from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.replication import (
+    CopyState,
+    ReplicaReports,
     why_not_rejoining,
 )
 from hadoctor.facts.node.running import QuorumState
@@ -233,6 +235,7 @@ class _StopJudge:
         )
         unseen = [why for change in changes for why in change.unknown]
         unchecked = [why for change in changes for why in change.unchecked]
+        unchecked += self._unasked_replicas(changes)
         if names := self.handover.unpredicted_attributes:
             unchecked.append(
                 f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
@@ -345,6 +348,17 @@ class _StopJudge:
         if moves and boolean(self._property("shutdown-lock")):
             return ResourceChange(id_, "down")
         return self.takeover.change(id_, restarts=id_ in handover.restarted)
+
+    def _unasked_replicas(self, changes: Sequence[ResourceChange]) -> Iterator[str]:
+        """Yields why a database was not asked about a replica that is to be promoted."""
+        answers = self.cluster.facts.get(ReplicaReports)
+        if isinstance(answers, Unknown):
+            return
+        targets = {(change.resource, node) for change in changes for node in change.nodes}
+        for report in answers.reports:
+            is_unknown = report.state is CopyState.UNKNOWN and report.text
+            if is_unknown and (report.resource, report.node) in targets:
+                yield f"the replication of '{report.resource}' on {report.node}: {report.text}"
 
     def _elections(self) -> Iterator[str]:
         """Yields the resources whose agent may only give a replica a score once the primary is gone."""

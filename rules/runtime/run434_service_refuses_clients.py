@@ -8,7 +8,7 @@ Most monitors only check that the process exists, or log in as an administrator.
 server left, a database has no free connection, or Redis accepts no writes. The cluster then does nothing.
 
 It is an error if the service says so when asked. It is a warning if only its log says so, as that may concern only some
-clients.
+clients. Only Redis is asked. hadoctor does not log in to MySQL for this, as a failed login can lock the account.
 
 ## When to ignore it
 
@@ -31,7 +31,7 @@ If a backend of a proxy is meant to have no server.
 
 ## Sources
 
-* HAProxy 2.6, Redis 7.0 and MariaDB 10.11 under Pacemaker 2.1.5
+* HAProxy 2.6 and Redis 7.0 under Pacemaker 2.1.5
 * redis.conf: stop-writes-on-bgsave-error
 """
 

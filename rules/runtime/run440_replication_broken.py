@@ -8,7 +8,8 @@ Pacemaker shows such a replica as healthy. But new data is only on the primary. 
 promoted, or a replica with old data is, and the latest writes are lost.
 
 hadoctor reads the promotion scores and attributes of the agents for PostgreSQL, MySQL, DRBD and HANA, and asks Redis
-and MariaDB on their sockets. Of any other agent it only knows whether it forbids the promotion of every replica.
+on its socket. It asks MySQL and MariaDB only before planned work, as with `plan --stop`.
+Of any other agent it only knows whether it forbids the promotion of every replica.
 
 A replica that is catching up is only mentioned. Right after a start or a failover, replicas get time to connect.
 

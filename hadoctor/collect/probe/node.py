@@ -167,9 +167,10 @@ def _host_name(world: World) -> str:
 def with_settled_state(
     world: World, node: NodeSnapshot, *, controller: bool = True
 ) -> NodeSnapshot:
-    """Returns the node with what its databases say about their replicas now. With `controller`, the cluster
-    counts as `at_work` unless its controller says that it is idle."""
-    from hadoctor.collect.probe.replicas import with_planned_work
+    """Returns the node with what its databases say about their replicas now. `controller` is for planned
+    work: the cluster then counts as `at_work` unless its controller says that it is idle, and MySQL is asked
+    too."""
+    from hadoctor.collect.probe.replicas import with_planned_work, with_requirements
     from hadoctor.facts.node.replication import ReplicaReports
 
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
@@ -179,7 +180,8 @@ def with_settled_state(
     if controller:
         probes.append(Probe(ClusterState, "controller", partial(_with_controller, cluster)))
     if isinstance(replicas, ReplicaReports) and replicas.node:
-        probes.append(Probe(ReplicaReports, "replication", partial(with_planned_work, replicas)))
+        ask = with_planned_work if controller else with_requirements
+        probes.append(Probe(ReplicaReports, "replication", partial(ask, replicas)))
     watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
     return node._replace(facts={**node.facts, **gather(world, watched).facts})
 

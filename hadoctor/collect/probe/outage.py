@@ -29,9 +29,9 @@ from hadoctor.collect.probe.log import (
     service_logs,
     without_gaps,
 )
+from hadoctor.collect.probe.logins import redis_paths
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.packets import SMALL_PING, echo_request, open_icmp_socket, reply_number
-from hadoctor.collect.probe.replicas import MYSQL_CONNECTIONS, query_mysql
 from hadoctor.collect.probe.service_tasks import read_refusal, redis_refusal, service_processes
 from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.world import Mounts, World
@@ -170,10 +170,9 @@ def _with_log(world: World, service: RunningService) -> RunningService:
 def _with_refusal(
     world: World, service: RunningService, resource: Resource, entry: ServiceEntry
 ) -> RunningService:
-    """Adds whether a running service refuses clients. Redis and MySQL are asked, as their logs do not
-    say."""
-    if entry.replication in _QUESTIONS:
-        service = service._replace(refusal=_QUESTIONS[entry.replication](world, resource, entry))
+    """Adds whether a running service refuses clients. Redis is asked, as its log does not say."""
+    if entry.replication == "redis":
+        service = service._replace(refusal=_ask_redis(world, resource, entry))
         if not service.refusal:
             return service
     if not entry.refuses:
@@ -187,28 +186,13 @@ def _with_refusal(
     return service._replace(logged=logged, log=lines[0].origin)
 
 
-def _ask_redis(world: World, _: Resource, entry: ServiceEntry) -> str:
-    config = next((path for path in entry.config if path in entry.from_cib), "")
-    answers = (world.on_node(redis_refusal, path, config) for path in entry.socket)
+def _ask_redis(world: World, resource: Resource, entry: ServiceEntry) -> str:
+    # Another socket than the agent's may belong to a server with another password.
+    own, config = redis_paths(resource)
+    sockets = entry.socket if config is None else (own,)
+    answers = (world.on_node(redis_refusal, path, config) for path in sockets)
     return next((answer for answer in answers if isinstance(answer, str) and answer), "")
 
-
-def _ask_mysql(world: World, resource: Resource, _: ServiceEntry) -> str:
-    result = query_mysql(resource, world, MYSQL_CONNECTIONS)
-    return mysql_refusal(result.out + result.err) if result else ""
-
-
-def mysql_refusal(answer: str) -> str:
-    """Returns why MySQL refuses clients, given the client's output for MYSQL_CONNECTIONS; else nothing."""
-    counts = re.search(r"allowed: (\d{1,9})\n.*Value: (\d{1,9})\n", answer, re.S)
-    # The server keeps one further connection for administrators, which this query uses.
-    if counts and int(counts[2]) > int(counts[1]):
-        return f"all {counts[1]} connections that max_connections allows are in use"
-    is_refused = answer.startswith("ERROR") and "Too many connections" in answer
-    return "all connections that max_connections allows are in use" if is_refused else ""
-
-
-_QUESTIONS = {"redis": _ask_redis, "mysql": _ask_mysql}
 
 PROBES = (Probe(RunningServices, "running services", running_services),)
 """The probes that `gather` runs."""

@@ -10,14 +10,21 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.applications import LocalCluster, local_cluster
 from hadoctor.collect.probe.gather import Probe, expecting, optional
-from hadoctor.collect.probe.query import field_value
+from hadoctor.collect.probe.logins import (
+    PSQL_VALUES,
+    PostgresqlLogin,
+    mysql_login,
+    postgresql_login,
+    redis_paths,
+)
+from hadoctor.collect.probe.mysql import REPLICA_QUERY, mysql_replica_status
 from hadoctor.collect.probe.tasks import (
     RedisReplication,
     read_log_file,
     redis_min_replicas,
     redis_replication,
 )
-from hadoctor.collect.probe.world import CommandResult, World, is_absent
+from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -30,12 +37,10 @@ from hadoctor.facts.node.replication import (
     read_replications,
     replication_kind,
 )
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.services import service_of
 
-_PATH = r"/[\w./+-]{1,250}"
 PRIMARY_SILENCE_MAX = 12
 """Seconds without a message from a Redis primary after which its replica is unfit. An idle primary pings
 every 10 s by default. The link's status is not enough, as Redis reports a dead link as up for 60 s."""
@@ -67,10 +72,11 @@ _PROMOTABLE = rb'"promotable"|<master '
 _Verdict = tuple[CopyState, str]
 """The state of a replica, with the reason as a clause for a message, such as "it follows no primary"."""
 _FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
-_MYSQL_CLIENTS = ("mariadb", "mysql")
-_MYSQL_OPTIONS = "--no-defaults --protocol=socket --connect-timeout=2 --vertical"
-_MYSQL_QUERY = "SHOW SLAVE STATUS"
-MYSQL_CONNECTIONS = "SELECT @@max_connections AS allowed; SHOW STATUS LIKE 'Threads_connected'"
+_BEFORE_LOGIN = ("error 2002", "error 1040")
+"""The failures that come before a login: the server is down, or has no free connection."""
+_failed_logins: dict[tuple[str, str], str] = {}
+"""Why a login to MySQL has failed, by resource and node. Waits and repairs ask again and again, and must not
+repeat such a login."""
 
 
 def replica_reports(world: World) -> ReplicaReports | Unknown:
@@ -82,7 +88,7 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
     for kind in Missing:
         world = expecting(world, kind)
     pacemaker, cluster, node = local
-    reports = ask_replicas(pacemaker, cluster, {node: world})
+    reports = tuple(_ask_redis_replicas(pacemaker, cluster, {node: world}))
     errors = (
         _logged_error(world, pacemaker.resources[id_], copy.report)
         for id_, replication in read_replications(cluster, pacemaker, None, reports).by_id.items()
@@ -126,21 +132,34 @@ def ask_replicas(
     pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
 ) -> tuple[ReplicaReport, ...]:
     """Asks the services whose agents do not show the state of their replicas. `worlds` has the nodes that
-    can be queried."""
-    reports: list[ReplicaReport] = []
+    can be queried. This logs in to MySQL, so it is only for planned work."""
+    return (
+        *_ask_redis_replicas(pacemaker, cluster, worlds),
+        *_ask_mysql_replicas(pacemaker, cluster, worlds),
+    )
+
+
+def _replicated(pacemaker: Pacemaker, kind: str) -> Iterator[Resource]:
     for resource in pacemaker.services:
-        kind = replication_kind(resource) if resource.promotable is not False else ""
-        replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES) if kind else []
-        if kind == "redis":
-            reports += (
-                ReplicaReport(resource.id, node, state, text, "redis-cli info replication", text)
-                for node, (state, text) in _check_redis_replicas(resource, cluster, worlds)
-            )
-        elif kind == "mysql":
-            reports += (
-                _ask_mysql(resource, node, worlds[node]) for node in worlds if node in replicas
-            )
-    return tuple(reports)
+        if resource.promotable is not False and replication_kind(resource) == kind:
+            yield resource
+
+
+def _ask_redis_replicas(
+    pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
+) -> Iterator[ReplicaReport]:
+    for resource in _replicated(pacemaker, "redis"):
+        for node, (state, text) in _check_redis_replicas(resource, cluster, worlds):
+            yield ReplicaReport(resource.id, node, state, text, "redis-cli info replication", text)
+
+
+def _ask_mysql_replicas(
+    pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
+) -> Iterator[ReplicaReport]:
+    for resource in _replicated(pacemaker, "mysql"):
+        for node in _nodes_in_role(cluster, resource, UNPROMOTED_ROLES):
+            if node in worlds:
+                yield _ask_mysql(resource, cluster, node, worlds[node])
 
 
 def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
@@ -152,32 +171,32 @@ def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, 
     ]
 
 
-def query_mysql(resource: Resource, world: World, query: str) -> CommandResult | None:
-    """Asks the server on its socket, where most installations let root in without a password. Returns None
-    if there is no socket or no client."""
-    sockets = (path for path in service_of(resource).socket if not is_absent(world, path))
-    path = next((path for path in sockets if re.fullmatch(_PATH, path)), "")
-    arguments = (*_MYSQL_OPTIONS.split(), f"--socket={path}", f"--execute={query}")
-    results = (world.run(client, *arguments) for client in _MYSQL_CLIENTS if path)
-    return next((result for result in results if not isinstance(result, Unknown)), None)
+def _not_asked(resource: Resource, node: str, why: str) -> ReplicaReport:
+    return ReplicaReport(resource.id, node, text=f"hadoctor does not log in: {why}")
 
 
-def _ask_mysql(resource: Resource, node: str, world: World) -> ReplicaReport:
-    report = ReplicaReport(resource.id, node, source=_MYSQL_QUERY)
-    result = query_mysql(resource, world, _MYSQL_QUERY)
-    if result is None or not result.ok:
-        return report
-    stopped = [
-        thread
-        for thread in ("IO", "SQL")
-        if field_value(result.out, f"Slave_{thread}_Running") != "Yes"
-    ]
+def _ask_mysql(resource: Resource, cluster: ClusterState, node: str, world: World) -> ReplicaReport:
+    login = mysql_login(resource, cluster, node)
+    if isinstance(login, Unknown):
+        return _not_asked(resource, node, login.why)
+    report = ReplicaReport(resource.id, node, source=REPLICA_QUERY)
+    if failure := _failed_logins.get((resource.id, node)):
+        return report._replace(text=failure)
+    answer = world.on_node(mysql_replica_status, *login)
+    if isinstance(answer, Unknown):
+        return _not_asked(resource, node, answer.why)
+    if answer.failure:
+        failure = f"it did not answer to its agent's login ({answer.failure})"
+        if answer.failure not in _BEFORE_LOGIN:
+            _failed_logins[resource.id, node] = failure
+        return report._replace(text=failure)
+    fields = answer.fields
+    stopped = [name for name in ("IO", "SQL") if fields.get(f"Slave_{name}_Running") != "Yes"]
     if not stopped:
         return report._replace(state=CopyState.FOLLOWS)
-    # The text of an SQL error quotes the data, so only its number is kept.
-    error, number = (field_value(result.out, f"Last_{name}") for name in ("IO_Error", "SQL_Errno"))
+    error, number = (fields.get(f"Last_{name}", "") for name in ("IO_Error", "SQL_Errno"))
     line = error or (f"Last_SQL_Errno: {number}" if number.strip("0") else "")
-    text = f"its {stopped[0]} thread is not running" if result.out else "it follows no primary"
+    text = f"its {stopped[0]} thread is not running" if fields else "it follows no primary"
     return report._replace(state=CopyState.BROKEN, text=text, line=shorten_and_mask(line) or text)
 
 
@@ -209,14 +228,7 @@ def _unknown(why: str) -> _Verdict:
 
 
 def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
-    return world.on_node(redis_replication, *_redis_paths(resource))
-
-
-def _redis_paths(resource: Resource) -> tuple[str, str]:
-    """Returns the socket and the configuration of a Redis resource."""
-    folder = setting_text(resource.param("rundir")) or "/var/run/redis"
-    name = setting_text(resource.param("socket_name")) or "redis.sock"
-    return f"{folder}/{name}", setting_text(resource.param("config"))
+    return world.on_node(redis_replication, *redis_paths(resource))
 
 
 def _check_on_replica(
@@ -286,14 +298,25 @@ _SYNCHRONOUS_QUERY = (
 )
 _PSQL = (
     "setpriv --reuid={user} --regid={user} --clear-groups"
-    " psql -XAtw --host={folder} --port={port} --dbname=template1"
+    " env -u HOME psql -XAtw --host={folder} --port={port} --dbname={database}"
 )
-"""The agents log in the same way: on the socket, as the server's account. The client is the one in the
-search path, as root must not run a program that the CIB names."""
-_PSQL_VALUES = {"user": r"[a-z_][\w-]{0,31}", "folder": _PATH, "port": r"\d{1,5}"}
+"""The agents log in the same way: on the socket, as the server's account, and with its .pgpass, which psql
+finds if HOME is not set. The client is the one in the search path, as root must not run a program that the
+CIB names."""
 
 
 def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
+    """Returns `with_requirements`, and the reports of the MySQL replicas on this node."""
+    known = with_requirements(known, world)
+    world = optional(world)
+    local = local_cluster(world, _PROMOTABLE)
+    if not isinstance(local, LocalCluster):
+        return known
+    reports = _ask_mysql_replicas(local.pacemaker, local.cluster, {local.node: world})
+    return known._replace(reports=(*known.reports, *reports))
+
+
+def with_requirements(known: ReplicaReports, world: World) -> ReplicaReports:
     """Returns the reports with those of the PostgreSQL primaries on this node, and with the replicas that
     the instances on it require."""
     world = optional(world)
@@ -310,9 +333,14 @@ def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
         if replication.kind == "redis":
             required += _required_by_redis(world, resource, len(replicas))
         elif replication.kind in POSTGRESQL_KINDS:
-            required += _required_by_postgresql(world, resource, nodes)
-            if replication.primaries == [local.node]:
-                reports += _ask_postgresql(world, resource, replicas)
+            login = postgresql_login(resource, local.cluster, local.node)
+            is_primary = replication.primaries == [local.node]
+            if isinstance(login, PostgresqlLogin):
+                required += _required_by_postgresql(world, id_, login, nodes)
+                if is_primary:
+                    reports += _ask_postgresql(world, id_, login, replicas)
+            elif is_primary:
+                reports += (_not_asked(resource, node, login.why) for node in replicas)
     return known._replace(reports=tuple(reports), required=tuple(required))
 
 
@@ -320,7 +348,7 @@ def _required_by_redis(
     world: World, resource: Resource, replicas: int
 ) -> Iterator[RequiredReplicas]:
     """Yields what an instance requires, if it answers. `replicas` is their number in the cluster."""
-    number = world.on_node(redis_min_replicas, *_redis_paths(resource))
+    number = world.on_node(redis_min_replicas, *redis_paths(resource))
     if isinstance(number, int):
         status = _ask_redis(resource, world) if number else None
         online = tuple(status.online) if isinstance(status, RedisReplication) else ()
@@ -331,16 +359,16 @@ def _required_by_redis(
 
 
 def _required_by_postgresql(
-    world: World, resource: Resource, nodes: set[str]
+    world: World, resource: str, login: PostgresqlLogin, nodes: set[str]
 ) -> Iterator[RequiredReplicas]:
     """Yields what an instance requires, if it answers. `nodes` has the cluster's nodes in lower case."""
-    if answer := _query_postgresql(world, resource, _SYNCHRONOUS_QUERY):
+    if answer := _query_postgresql(world, login, _SYNCHRONOUS_QUERY):
         commit, _, standbys = answer.partition("|")
         number, names = read_standby_names("" if commit in ("off", "local") else standbys)
-        senders = (_read_senders(world, resource) if number else None) or {}
+        senders = (_read_senders(world, login) if number else None) or {}
         streaming = {name for name, sender in senders.items() if sender.state == "streaming"}
         outside = tuple(sorted(streaming - nodes))
-        yield RequiredReplicas(resource.id, number, "synchronous_standby_names", names, outside)
+        yield RequiredReplicas(resource, number, "synchronous_standby_names", names, outside)
 
 
 def read_standby_names(value: str) -> tuple[int, tuple[str, ...]]:
@@ -362,16 +390,16 @@ class _Sender(NamedTuple):
 
 
 def _ask_postgresql(
-    world: World, resource: Resource, replicas: list[str]
+    world: World, resource: str, login: PostgresqlLogin, replicas: list[str]
 ) -> Iterator[ReplicaReport]:
     """Yields a report for each replica, or nothing if the primary cannot be asked. A replica is current once
     it has stored all that the primary had at the first query: a promotion applies it, even if its replay is
     paused or delayed."""
-    senders = _read_senders(world, resource)
+    senders = _read_senders(world, login)
     wanted = max((sender.primary_position for sender in (senders or {}).values()), default=0)
     if senders and any(sender.replica_position < wanted for sender in senders.values()):
         world.pause(CATCH_UP_SECONDS)
-        senders = _read_senders(world, resource)
+        senders = _read_senders(world, login)
     if senders is None:
         return
     for node in replicas:
@@ -386,23 +414,24 @@ def _ask_postgresql(
             text = f"it is {wanted - sender.replica_position} bytes behind the primary"
         else:
             state = CopyState.FOLLOWS
-        yield ReplicaReport(resource.id, node, state, text, "pg_stat_replication", text)
+        yield ReplicaReport(resource, node, state, text, "pg_stat_replication", text)
 
 
-def _query_postgresql(world: World, resource: Resource, query: str) -> str | None:
-    service = service_of(resource)
-    user, port = next(iter(service.user), ""), next(iter(service.ports), "")
-    folders = (path for path in service.socket if not is_absent(world, f"{path}/.s.PGSQL.{port}"))
-    values = {"user": user, "folder": next(folders, ""), "port": port}
-    if not all(re.fullmatch(_PSQL_VALUES[name], value) for name, value in values.items()):
+def _query_postgresql(world: World, login: PostgresqlLogin, query: str) -> str | None:
+    folders = (
+        path for path in login.folders if not is_absent(world, f"{path}/.s.PGSQL.{login.port}")
+    )
+    folder = next(folders, "")
+    if not folder:
         return None
-    result = world.run(*_PSQL.format(**values).split(), f"--command={query}")
+    command = _PSQL.format(folder=folder, **login._asdict())
+    result = world.run(*command.split(), f"--command={query}")
     return None if isinstance(result, Unknown) or not result.ok else result.out
 
 
-def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None:
+def _read_senders(world: World, login: PostgresqlLogin) -> dict[str, _Sender] | None:
     """Returns the primary's connections to replicas by their names in lower case; None without an answer."""
-    answer = _query_postgresql(world, resource, _SENDERS_QUERY)
+    answer = _query_postgresql(world, login, _SENDERS_QUERY)
     if answer is None:
         return None
     rows = _SENDER_ROW.findall(answer)
@@ -417,14 +446,8 @@ def _read_senders(world: World, resource: Resource) -> dict[str, _Sender] | None
 
 
 PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
-READS = (
-    *(
-        f"{_PSQL.format(**_PSQL_VALUES)} --command={re.escape(query)}"
-        for query in (_SENDERS_QUERY, _SYNCHRONOUS_QUERY)
-    ),
-    *(
-        f"{client} {_MYSQL_OPTIONS} --socket={_PATH} --execute=({_MYSQL_QUERY}|{MYSQL_CONNECTIONS})"
-        for client in _MYSQL_CLIENTS
-    ),
+READS = tuple(
+    f"{_PSQL.format(**PSQL_VALUES)} --command={re.escape(query)}"
+    for query in (_SENDERS_QUERY, _SYNCHRONOUS_QUERY)
 )
 """The command lines that `gather` lets these probes run, as regular expressions."""

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.mysql import mysql_replica_status
 from hadoctor.collect.probe.tasks import LogExcerpt, query_redis, read_journal, read_log_file
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
@@ -221,7 +222,7 @@ def lasting_refusal(
     return (refusals[part], *reasons.get(part, ()))[:MAX_QUOTED_LINES]
 
 
-def redis_refusal(world: World, path: str, config: str) -> str:
+def redis_refusal(world: World, path: str, config: str | None) -> str:
     """Returns why Redis refuses clients; empty if it does not, or cannot be asked. Redis refuses PING
     whenever it refuses writes because of its disk."""
     reply = query_redis(world, path, config, b"PING")
@@ -347,5 +348,11 @@ def _listening_sockets(world: World) -> Iterator[tuple[str, Listener]]:
                 )
 
 
-SERVICE_TASKS = (read_failed_actions, read_refusal, redis_refusal, service_processes)
-"""The functions of this module that the agent on a remote node may be asked to run."""
+SERVICE_TASKS = (
+    read_failed_actions,
+    read_refusal,
+    redis_refusal,
+    service_processes,
+    mysql_replica_status,
+)
+"""The functions about services that the agent on a remote node may be asked to run."""

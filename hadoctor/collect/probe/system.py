@@ -225,10 +225,13 @@ def find_program(
 
 
 def run_program(
-    command: tuple[str, ...], limit: float, prepare: Callable[[], None] | None = None
+    command: tuple[str, ...],
+    limit: float,
+    prepare: Callable[[], None] | None = None,
+    stdin: bytes = b"",
 ) -> CommandResult | Unknown:
     """Runs `command`, which begins with a path, for at most `limit` seconds. The new process first calls
-    `prepare`.
+    `prepare`. `stdin` is its input, which must fit into a pipe.
 
     The output goes to files in memory with a maximum size. Files on disk would fail if the disk is full, a
     program may print endlessly, and reading a pipe would block as long as any child of the program keeps it
@@ -236,7 +239,7 @@ def run_program(
     name = os.path.basename(command[0])
     with _open_output_file() as out, _open_output_file() as err:
         try:
-            process = _start(command, out, err, prepare)
+            process = _start(command, out, err, prepare, stdin)
         except OSError as error:
             return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
         try:
@@ -278,17 +281,34 @@ def _start(
     out: IO[bytes],
     err: IO[bytes],
     prepare: Callable[[], None] | None = None,
+    stdin: bytes = b"",
 ) -> subprocess.Popen[bytes]:
-    return subprocess.Popen(
-        command,
-        stdin=subprocess.DEVNULL,
-        stdout=out,
-        stderr=err,
-        env=ENVIRONMENT,
-        cwd="/",
-        start_new_session=True,
-        preexec_fn=prepare,
-    )
+    with _input(stdin) as source:
+        return subprocess.Popen(
+            command,
+            stdin=source,
+            stdout=out,
+            stderr=err,
+            env=ENVIRONMENT,
+            cwd="/",
+            start_new_session=True,
+            preexec_fn=prepare,
+        )
+
+
+@contextlib.contextmanager
+def _input(data: bytes) -> Iterator[int]:
+    """Yields a file descriptor from which a program reads `data`, which is never on a disk."""
+    if not data:
+        yield subprocess.DEVNULL
+        return
+    if len(data) > select.PIPE_BUF:
+        raise OSError(errno.E2BIG, "its input is too long")
+    source, sink = os.pipe()
+    with open(source, "rb", 0):
+        with open(sink, "wb", 0) as pipe:
+            pipe.write(data)
+        yield source
 
 
 def _wait(process: subprocess.Popen[bytes], limit: float) -> int:

@@ -301,8 +301,8 @@ class RedisReplication(NamedTuple):
     """On a primary, the seconds since it last heard from each online replica, by address."""
 
 
-def redis_replication(world: World, path: str, config: str) -> RedisReplication | Unknown:
-    """Asks the server on the unix socket `path`. An empty `config` means the agent's default."""
+def redis_replication(world: World, path: str, config: str | None) -> RedisReplication | Unknown:
+    """Asks the server on the unix socket `path`. `config` is as for `query_redis`."""
     reply = query_redis(world, path, config, b"INFO", b"replication")
     if isinstance(reply, Unknown):
         return reply
@@ -310,7 +310,7 @@ def redis_replication(world: World, path: str, config: str) -> RedisReplication 
     return _parse_replication(reply) or Unknown(f"{path} gave no valid answer to INFO replication")
 
 
-def redis_min_replicas(world: World, path: str, config: str) -> int | None:
+def redis_min_replicas(world: World, path: str, config: str | None) -> int | None:
     """Returns the value of min-replicas-to-write that is in effect; None without an answer."""
     # All releases understand the old name.
     reply = query_redis(world, path, config, b"CONFIG", b"GET", b"min-slaves-to-write")
@@ -318,8 +318,11 @@ def redis_min_replicas(world: World, path: str, config: str) -> int | None:
     return int(value[1]) if value else None
 
 
-def query_redis(world: World, path: str, config: str, *command: bytes) -> bytes | Unknown:
-    """Returns the reply to a command, after logging in if Redis asks for that."""
+def query_redis(world: World, path: str, config: str | None, *command: bytes) -> bytes | Unknown:
+    """Returns the reply to a command, after logging in if Redis asks for that.
+
+    `config` is the file with the agent's password. It is empty for the agent's default, and None if there
+    must be no login."""
     state = world.stat(path)
     if isinstance(state, Unknown):
         return state
@@ -330,9 +333,10 @@ def query_redis(world: World, path: str, config: str, *command: bytes) -> bytes 
             server.connect(path)
             reply = _send_redis_command(server, deadline, *command)
             if reply.startswith(b"-NOAUTH"):
-                if not _send_redis_command(
-                    server, deadline, b"AUTH", _redis_password(world, config)
-                ).startswith(b"+"):
+                password = b"" if config is None else _redis_password(world, config)
+                if not password:
+                    return Unknown("Redis needs a password, and that of its agent is unknown")
+                if not _send_redis_command(server, deadline, b"AUTH", password).startswith(b"+"):
                     return Unknown("Redis needs a password other than requirepass in its file")
                 reply = _send_redis_command(server, deadline, *command)
     except socket.timeout:  # noqa: UP041 - it is not TimeoutError before Python 3.10
@@ -366,11 +370,12 @@ def _send_redis_command(server: socket.socket, deadline: float, *words: bytes) -
 
 def _redis_password(world: World, config: str) -> bytes:
     """Returns the password of Redis. Like the agent, this takes the last `requirepass` and follows no
-    `include`."""
+    `include`. It returns nothing for a password with escape sequences, which Redis decodes."""
     texts = map(world.read, [config] if config else REDIS_CONFIGS)
     text = next((text for text in texts if isinstance(text, bytes)), b"")
     settings = re.findall(rb"""(?mi)^[ \t]*requirepass[ \t]+(["']?)(.*?)\1[ \t\r]*$""", text)
-    return settings[-1][1] if settings else b""
+    quote, password = settings[-1] if settings else (b"", b"")
+    return b"" if quote and b"\\" in password else password
 
 
 def _parse_replication(reply: bytes) -> RedisReplication | None:

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import service_tasks
-from hadoctor.collect.probe.outage import mysql_refusal
 from hadoctor.collect.probe.service_tasks import (
     RefusalPatterns,
     ServiceLogs,
@@ -114,6 +113,7 @@ def test_a_backend_without_servers_counts_until_it_recovers(later, refuses):
 
 
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="needs Redis")
+@pytest.mark.real
 def test_redis_refuses_writes_when_it_cannot_save(tmp_path):
     path, log, data = str(tmp_path / "s"), tmp_path / "redis.log", tmp_path / "data"
     data.mkdir()
@@ -140,12 +140,3 @@ def test_redis_refuses_writes_when_it_cannot_save(tmp_path):
     places = ServiceLogs(named=(str(log),))._asdict()
     lines = read_refusal(System(), "", 60, places, list(patterns_of("redis")))
     assert lines[1].text.startswith("Failed opening the temp RDB file")
-
-
-def test_mysql_refuses_clients_when_only_the_reserved_connection_is_left():
-    row = "*************************** 1. row ***************************\n"
-    answer = f"{row}allowed: 10\n{row}Variable_name: Threads_connected\n        Value: %d\n"
-    assert not mysql_refusal(answer % 10)
-    assert "all 10 connections" in mysql_refusal(answer % 11)
-    assert mysql_refusal("ERROR 1040 (08004): Too many connections\n")
-    assert not mysql_refusal("ERROR 1698 (28000): Access denied for user 'root'@'localhost'\n")
