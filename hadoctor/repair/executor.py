@@ -11,7 +11,6 @@ import json
 import os
 import pwd
 import select
-import signal
 import subprocess
 import sys
 import time
@@ -45,6 +44,7 @@ from hadoctor.repair.step import (
     WriteFile,
     current_reversibility,
 )
+from hadoctor.util.processes import end_programs
 
 ALLOWED_PROGRAMS = frozenset(
     "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
@@ -456,8 +456,7 @@ class RollbackTimer:
 
     def stop(self) -> None:
         if self._process is not None:
-            with contextlib.suppress(OSError):
-                os.killpg(self._process.pid, signal.SIGKILL)
+            end_programs([self._process])
             self._process.communicate()
         if self._started:
             remove_timer(self.identity, self.journal)

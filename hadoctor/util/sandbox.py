@@ -15,8 +15,9 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import NamedTuple
+
+from hadoctor.util.processes import end_programs
 
 SIZE_MAX = 64 * 1024 * 1024
 """Maximum size in bytes of the output, and of each file that is written."""
@@ -85,8 +86,7 @@ class Sandbox:
         self._closed = True
         until = time.monotonic() + 5
         while self._folders and time.monotonic() < until:
-            for process in tuple(self._running):
-                process.kill()
+            end_programs(tuple(self._running))
             time.sleep(0.01)
         # A signal may have interrupted the removal of a folder.
         for folder in tuple(self._folders):
@@ -115,7 +115,7 @@ class Sandbox:
         try:
             code = _wait(process, job.limit)
         except BaseException:
-            _kill_group(process)
+            end_programs([process])
             raise
         finally:
             self._running.discard(process)
@@ -166,12 +166,3 @@ def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
         broken.register(process.stdin, select.POLLERR)
         broken.poll(limit * 1000)
     return process.wait(until - time.monotonic())
-
-
-def _kill_group(process: subprocess.Popen[bytes]) -> None:
-    try:
-        os.killpg(process.pid, signal.SIGKILL)
-    except OSError:
-        process.kill()
-    with suppress(subprocess.TimeoutExpired):
-        process.wait(1)

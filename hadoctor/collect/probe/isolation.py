@@ -24,6 +24,7 @@ from hadoctor.collect.probe.file_history import redact_line
 from hadoctor.collect.probe.system import run_program
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
+from hadoctor.util.processes import GRACE_SECONDS
 from hadoctor.util.secrets import mask_secrets
 
 # Paths and accounts.
@@ -677,10 +678,20 @@ def _continue_in_child() -> None:
     if child:
         os.closerange(3, 65536)
         signal.set_wakeup_fd(-1)
-        signal.signal(signal.SIGALRM, lambda *_: os.kill(child, signal.SIGKILL))
+        # The child is in the same group, so it gets its own SIGTERM.
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        signal.signal(signal.SIGALRM, lambda *_: _end_child(child))
         signal.alarm(TEST_TIMEOUT + 1)
         status = os.waitpid(child, 0)[1]
         os._exit(os.WEXITSTATUS(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status))
+
+
+def _end_child(child: int) -> None:
+    """Sends SIGTERM, and SIGKILL at the next alarm. `end_programs` would end this process too."""
+    os.kill(child, signal.SIGTERM)
+    os.kill(child, signal.SIGCONT)
+    signal.signal(signal.SIGALRM, lambda *_: os.kill(child, signal.SIGKILL))
+    signal.alarm(GRACE_SECONDS)
 
 
 def _build_root(call: Any, layers: list[str], logs: list[tuple[str, os.stat_result]]) -> None:

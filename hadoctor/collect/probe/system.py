@@ -11,7 +11,6 @@ import os
 import pwd
 import re
 import select
-import signal
 import stat
 import subprocess
 import threading
@@ -40,6 +39,7 @@ from hadoctor.collect.probe.world import (
 )
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.traffic import Capture
+from hadoctor.util.processes import end_programs
 
 _COMPRESSED = {"gz": "gzip", "bz2": "bz2", "xz": "lzma"}
 # Without a cache, a scan of all of /etc would read passwd and group thousands of times.
@@ -202,6 +202,7 @@ _CLOEXEC_AND_SEALING = 1 | 2
 _ADD_SEALS = 1033
 _FIXED_SIZE = 2 | 4
 """F_SEAL_SHRINK and F_SEAL_GROW."""
+_running: set[subprocess.Popen[bytes]] = set()
 
 
 def find_program(
@@ -243,9 +244,9 @@ def run_program(
         except OSError as error:
             return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
         try:
-            code = _wait(process, limit)
+            with _supervised(process):
+                code = _wait(process, limit)
         except subprocess.TimeoutExpired:
-            _kill(process)
             return Unknown(f"{name} did not answer in {limit:g} s", Missing.NO_ANSWER)
         return CommandResult(code, _read_output(out), _read_output(err))
 
@@ -261,19 +262,36 @@ def stream_output(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
         poll = select.poll()
         poll.register(source, select.POLLIN)
         try:
-            while time.monotonic() < deadline:
-                if poll.poll(1000):
-                    piece = pipe.read(CHUNK_SIZE)
-                    if not piece:
-                        break
-                    yield piece
-            if _wait(process, max(0, deadline - time.monotonic())):
-                raise OSError(f"{name}: {_read_output(err).strip()[-200:] or 'failed'}")
+            with _supervised(process):
+                while time.monotonic() < deadline:
+                    if poll.poll(1000):
+                        piece = pipe.read(CHUNK_SIZE)
+                        if not piece:
+                            break
+                        yield piece
+                code = _wait(process, max(0, deadline - time.monotonic()))
         except subprocess.TimeoutExpired as error:
             raise OSError(f"{name} did not finish in {limit:g} s") from error
-        finally:
-            if process.poll() is None:
-                _kill(process)
+        if code:
+            raise OSError(f"{name}: {_read_output(err).strip()[-200:] or 'failed'}")
+
+
+def end_running_programs() -> None:
+    """Ends the programs for which any thread waits in `run_program` or `stream_output`."""
+    end_programs(tuple(_running))
+
+
+@contextlib.contextmanager
+def _supervised(process: subprocess.Popen[bytes]) -> Iterator[None]:
+    """Ends a program if the block is left while it runs, as after a timeout or Ctrl-C. In its own session,
+    it gets no signal from the terminal."""
+    _running.add(process)
+    try:
+        yield
+    finally:
+        if process.returncode is None:
+            end_programs([process])
+        _running.discard(process)
 
 
 def _start(
@@ -327,16 +345,6 @@ def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
     finally:
         os.close(handle)
     return process.wait(0)
-
-
-def _kill(process: subprocess.Popen[bytes]) -> None:
-    try:
-        os.killpg(process.pid, signal.SIGKILL)
-    except OSError:
-        process.kill()
-    # A process that hangs in the kernel cannot be killed.
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(0.5)
 
 
 def _open_output_file() -> IO[bytes]:
@@ -458,8 +466,8 @@ def _process_state(pid: int) -> tuple[str, bool]:
 # Reads from /proc what `probe.local` gets from psutil, which a node need not have. See proc(5).
 
 _TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
-_PARENT, _START = 1, 19
-"""Fields of /proc/PID/stat, counted after the name."""
+_START = 19
+"""The field of /proc/PID/stat with the start time, counted after the name."""
 
 
 def add_process_details(info: ProcessInfo) -> ProcessInfo | None:
@@ -479,14 +487,6 @@ def add_process_details(info: ProcessInfo) -> ProcessInfo | None:
     # A process that has changed its title separates the words by blanks.
     arguments = tuple(line.split("\0" if "\0" in line else None))
     return info._replace(arguments=arguments, started=started, variables=variables)
-
-
-def child_pids() -> Iterator[int]:
-    """Yields the IDs of the processes that this process has started."""
-    for pid in map(int, filter(str.isdecimal, os.listdir("/proc"))):
-        with suppress(OSError, IndexError):
-            if int(_stat_fields(pid)[_PARENT]) == os.getpid():
-                yield pid
 
 
 def measure(kind: str) -> Any:

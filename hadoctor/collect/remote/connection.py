@@ -8,7 +8,6 @@ import itertools
 import os
 import re
 import selectors
-import signal
 import subprocess
 import threading
 import time
@@ -28,6 +27,7 @@ from hadoctor.collect.remote.route import (
 from hadoctor.command import sh
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
+from hadoctor.util.processes import ask_to_end
 
 __all__ = ["Connection", "LostError", "RemoteCallError", "connect"]
 
@@ -140,10 +140,9 @@ class Connection:
         self._outbox.put(None)
         # `Popen.wait` with a timeout polls, and notices the exit up to 50 ms late.
         if not self._exited.wait(grace) and self._process.poll() is None:
-            # SIGTERM, not SIGKILL: on the route to this machine there is no ssh, so the process is the
+            # No SIGKILL follows: on the route to this machine there is no ssh, so the process is the
             # agent itself, which must be able to clean up.
-            with suppress(OSError):
-                os.killpg(self._process.pid, signal.SIGTERM)
+            ask_to_end(self._process.pid)
         for answers in waiting:
             answers.put(error)
         self._ready.set()

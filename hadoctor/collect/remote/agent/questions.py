@@ -4,7 +4,6 @@ nothing."""
 from __future__ import annotations
 
 import os
-import signal
 import sys
 import threading
 import time
@@ -20,7 +19,7 @@ from hadoctor.collect.probe.system import (
     ProcessList,
     System,
     add_process_details,
-    child_pids,
+    end_running_programs,
     measure,
 )
 from hadoctor.collect.probe.tasks import TASKS, LogExcerpt, OldLogs, file_excerpts
@@ -158,9 +157,7 @@ class Node:
         self._finished = True
         deadline = time.monotonic() + 5
         while self._commands and time.monotonic() < deadline:
-            for pid in child_pids():
-                with suppress(OSError):
-                    os.killpg(pid, signal.SIGKILL)
+            end_running_programs()
             time.sleep(0.02)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
-from hadoctor.collect.probe.system import find_program, run_program
+from hadoctor.collect.probe.system import end_running_programs, find_program, run_program
 from hadoctor.collect.probe.world import ENVIRONMENT, SCRATCH_VARIABLES
 from hadoctor.facts import Unknown
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
@@ -129,6 +129,12 @@ def _run(
 
 
 _sandbox = Sandbox(ENVIRONMENT, SCRATCH_VARIABLES)
-finish = _sandbox.close
+
+
+def finish() -> None:
+    _sandbox.close()
+    end_running_programs()
+
+
 QUESTIONS = {"run": _run}
 """The remote calls that `agent.server` serves, by name. It calls `finish` when the connection ends."""
