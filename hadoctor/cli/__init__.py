@@ -4,8 +4,8 @@ The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`,
 `rule`, `show`, `undo` and `why`.
 
 All of them share `options`, `help`, `output`, `terminal`, `all_nodes` and `exit`. The other modules are
-parts of commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_planner` and `repair_job` of
-`diagnose`; `generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
+parts of commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_dialogue` and `repair_conclusion`
+of `diagnose`; `generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
 
 from __future__ import annotations
 

@@ -218,12 +218,18 @@ def diagnose(
         fail("--all and --on ask live nodes, and cannot be combined with bundles", Exit.USAGE)
     if fix:
         from hadoctor.cli.repair import run_repairs
-        from hadoctor.cli.repair_job import Consent
-        from hadoctor.cli.repair_planner import Scope
+        from hadoctor.repair.consent import Consent
+        from hadoctor.repair.jobs import Scope
 
         scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE
-        consent = Consent(dry_run, yes, max(allowed, default=Disruption.NONE), options.select)
-        run_repairs(options, scope, on or [], consent, stop_cluster)
+        consent = Consent(
+            dry_run=dry_run,
+            yes=yes,
+            allowed=max(allowed, default=Disruption.NONE),
+            select=options.select,
+            stop_cluster=stop_cluster,
+        )
+        run_repairs(options, scope, on or [], consent)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
     # None means this node alone, and an empty list means --all.

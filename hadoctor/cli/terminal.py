@@ -200,6 +200,13 @@ def ask_yes_or_no(question: str) -> bool:
 
 
 @progress_paused()
+def ask_cluster_name(name: str) -> str:
+    """Asks to confirm a stop of all nodes by typing the name of the cluster, and returns the answer."""
+    question = f"This stops the cluster on all nodes. To confirm, type its name ({name}):"
+    return read_answer(printable(question), sys.stdout)
+
+
+@progress_paused()
 def ask_to_keep_repair() -> bool:
     """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
     show_prompt(

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.probe.world import is_absent
@@ -49,6 +50,17 @@ _CLUSTER_WIDE = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource"
 SELECTED_WITH = {"FEN008": "RES022"}
 """For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
 _WARNING = "Do not follow these steps until the reason above is resolved."
+
+
+class Scope(Enum):
+    """Which jobs of the plan a command line may carry out."""
+
+    NODE = auto()
+    """`--fix`: the repairs of this node."""
+    FILES = auto()
+    """`--all --fix`: copies of corosync.conf and the key."""
+    CLUSTER = auto()
+    """`--fix-cluster`: all of them."""
 
 
 class Job(NamedTuple):
@@ -119,6 +131,16 @@ class RepairPlan(NamedTuple):
             )
 
         return {name: manual(plan) for name, plan in self.by_node.items()}
+
+    def within(self, scope: Scope) -> RepairPlan:
+        """Returns the plan without the jobs that this scope must not carry out."""
+        jobs = self.jobs
+        if scope is Scope.NODE:
+            (node_plan,) = self.by_node.values()
+            jobs = tuple(job for job in jobs if job.work in node_plan.repairs)
+        elif scope is Scope.FILES:
+            jobs = tuple(job for job in jobs if isinstance(job.work, Transfer))
+        return self._replace(jobs=jobs)
 
 
 def stops_cluster(rollout: Rollout) -> bool:

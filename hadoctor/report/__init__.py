@@ -1,7 +1,8 @@
 """Writes reports as text. Each renderer writes a Report to a stream, and none depends on a rule.
 
 * `human`, `json`, `ci`, `monitoring` and `html` implement the choices of `--format`.
-* `diagnosis`, `board`, `cluster_board` and `causes` show a diagnosis; `repairs` and `jobs` its repairs.
+* `diagnosis`, `board`, `cluster_board` and `causes` show a diagnosis; `repairs`, `jobs` and `job_result`
+  show its repairs.
 * `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
 * `entry`, `fold`, `gaps`, `summary`, `text` and `terminal` are shared by the renderers."""
 

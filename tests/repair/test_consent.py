@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.cli.repair_job import Consent
+from hadoctor.repair.consent import Consent
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.step import CuredSymptom, Disruption, Repair
 
@@ -14,7 +14,7 @@ RECENT = LEFT_OVER._replace(intent="root set it on n2 3 min ago")
 
 
 def refusal(job: Job, allowed: Disruption, *select: str) -> str:
-    return Consent(dry_run=False, yes=True, allowed=allowed, select=select).refusal(job, job.title)
+    return Consent(dry_run=False, yes=True, allowed=allowed, select=select).refusal(job, None)
 
 
 def test_a_leftover_only_needs_its_level() -> None:

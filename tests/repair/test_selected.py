@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
-from hadoctor.cli.repair_planner import RepairPlanner, Scope
+from hadoctor.cli.repair import make_planner
+from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
 from hadoctor.facts.node.services import Services, Stack
+from hadoctor.repair.jobs import Scope
 from tests.diagnosis.recorded import alone
 
 from .test_stack import ALONE, services
 
 
+@pytest.mark.real
 def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     """A single node would fence the others as soon as it starts."""
     texts = {CONF: NodeText("/etc/corosync/corosync.conf", ALONE.encode())}
@@ -20,7 +25,8 @@ def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     looked = alone(node, looker.rules)
     assert [one.within(("RUN001",)) for one in looked.report.findings] == [True]
     monkeypatch.setattr(Collector, "poll", lambda *_, **__: looked)
-    planner = RepairPlanner(looker.options, Scope.NODE, (), print)
+    dialogue = RepairDialogue(looker.options, Scope.NODE, ())
+    planner = make_planner(looker.options, Scope.NODE, (), dialogue)
     with planner.access() as access:
         made = planner.plan_here(planner.full_diagnosis, access)
     assert made.repairs == ()

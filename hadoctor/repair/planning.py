@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from enum import Enum, auto
 from functools import cache, partial
+from typing import NamedTuple, Protocol
 
-from hadoctor.cli.observe import Collector
-from hadoctor.cli.options import Options, parse_targets
-from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.remote.survey import running_nodes
-from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.collect.snapshots import Snapshots, local_snapshots
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.engine import Report
+from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.subject import SCOPES
@@ -23,68 +22,96 @@ from hadoctor.repair import wanted
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import LiveHost, Proposal, Transfer, proposals
 from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, plan_remote_node, repair_plan
+from hadoctor.repair.jobs import (
+    SELECTED_WITH,
+    Job,
+    RepairPlan,
+    Scope,
+    plan_remote_node,
+    repair_plan,
+)
 from hadoctor.repair.journal import Journal
+from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.plan import Plan, defer_failed_here, plan_node, sort_by_urgency
 from hadoctor.repair.sessions import local_access, read_only_access
 from hadoctor.repair.status import NodeAccess, poll, wait
 from hadoctor.repair.step import Disruption, Repair
+from hadoctor.target import Targets
 
 IDLE_TIMEOUT = 20.0
 """Seconds that a busy cluster gets to finish, before hadoctor plans for it."""
 
 
-class Scope(Enum):
-    """Which jobs of the plan a command line may carry out."""
+class Diagnoser(Protocol):
+    """Collects snapshots of the nodes, and applies a fixed selection of rules to them."""
 
-    NODE = auto()
-    """`--fix`: the repairs of this node."""
-    FILES = auto()
-    """`--all --fix`: copies of corosync.conf and the key."""
-    CLUSTER = auto()
-    """`--fix-cluster`: all of them."""
+    rules: RuleSelection
+    settings: Settings
+    on: Sequence[str] | None
+    """The nodes to begin with, as --on names them."""
+
+    def poll(self) -> Diagnosis:
+        """Collects new snapshots, and returns their diagnosis."""
+
+    def poll_again(self, earlier: Diagnosis) -> Diagnosis:
+        """Diagnoses all nodes again, by the routes that worked for the `earlier` diagnosis."""
+
+    def diagnose(self, snapshots: Snapshots) -> Diagnosis:
+        """Returns the diagnosis of existing snapshots."""
+
+
+class PlanRequest(NamedTuple):
+    """What the user wants to have repaired."""
+
+    scope: Scope
+    targets: Targets
+    """The releases that --target names. A distribution among them is a planned upgrade."""
+    has_selection: bool = False
+    """Whether --select has chosen the rules."""
+    with_infos: bool = False
+    """Whether info findings are repaired too."""
 
 
 class RepairPlanner:
     """Diagnoses the nodes and plans their repairs. `diagnosis` has the findings of the selected rules, and
-    `full_diagnosis` has those of all rules."""
+    `full_diagnosis` has those of all rules.
+
+    `diagnoser` applies the selected rules, and has made `diagnosis`. `full_diagnoser` applies all rules, as
+    a finding can prevent a repair, or show its harm, even if its rule was not selected."""
 
     def __init__(
-        self, options: Options, scope: Scope, on: Sequence[str], say: Callable[[str], None]
+        self,
+        request: PlanRequest,
+        diagnosis: Diagnosis,
+        diagnoser: Diagnoser,
+        full_diagnoser: Diagnoser,
+        operator: RepairOperator,
     ) -> None:
-        self.scope, self._say = scope, say
-        # With selected rules, show and repair all their findings, also info findings.
-        infos = options.verbose or (bool(options.select) and scope is not Scope.FILES)
-        self.collector = Collector(
-            options._replace(verbose=infos), None if scope is Scope.NODE else on
-        )
-        # A finding can prevent a repair, or show its harm, even if its rule was not selected.
-        self._full_collector = (
-            Collector(options._replace(select=())) if options.select else self.collector
-        )
-        self._selected = {code for kind in SCOPES for code, _ in self.collector.rules.names(kind)}
+        self.scope, self._request, self._operator = request.scope, request, operator
+        self._diagnoser, self._full_diagnoser = diagnoser, full_diagnoser
+        self._selected = {code for kind in SCOPES for code, _ in self._diagnoser.rules.names(kind)}
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
-        self._set_diagnosis(self.collector.poll(progress=True))
+        self._set_diagnosis(diagnosis)
         snapshots = self.diagnosis.snapshots
         # If the first node has no nodelist, its running corosync may still know the other nodes.
-        if scope is Scope.CLUSTER and (
+        if self.scope is Scope.CLUSTER and (
             running := running_nodes(snapshots.node_results, snapshots.unreachable)
         ):
-            self.collector.on = running
+            self._diagnoser.on = running
             self.diagnose_again()
 
     def diagnose_again(self) -> None:
         local = self.scope is Scope.NODE
         self._set_diagnosis(
-            self.collector.poll() if local else self.collector.poll_again(self.diagnosis)
+            self._diagnoser.poll() if local else self._diagnoser.poll_again(self.diagnosis)
         )
 
     def _set_diagnosis(self, diagnosis: Diagnosis) -> None:
         self.diagnosis = self.full_diagnosis = diagnosis
-        if self._full_collector is not self.collector:
-            self.full_diagnosis = self._full_collector.diagnose(diagnosis.snapshots)
+        if self._full_diagnoser is not self._diagnoser:
+            self.full_diagnosis = self._full_diagnoser.diagnose(diagnosis.snapshots)
 
     @contextmanager
     def access(self) -> Iterator[NodeAccess]:
@@ -112,19 +139,19 @@ class RepairPlanner:
         answers."""
         if not node or self.scope is Scope.NODE:
             return self.full_diagnosis.report
-        snapshots, collector = self.diagnosis.snapshots, self._full_collector
+        snapshots, diagnoser = self.diagnosis.snapshots, self._full_diagnoser
         for member, result in zip(snapshots.members, snapshots.node_results, strict=True):
             if result.name == node:
                 node_diagnosis = diagnose(
                     local_snapshots(result.node, member.targets),
-                    collector.rules,
-                    collector.settings,
+                    diagnoser.rules,
+                    diagnoser.settings,
                 )
-                upgrade_targets = parse_targets(collector.options.target)
+                upgrade_targets = self._request.targets
                 if not upgrade_targets.distribution:
                     return node_diagnosis.report
                 return with_upgrade(
-                    node_diagnosis.report, upgrade_targets, collector.rules, collector.settings
+                    node_diagnosis.report, upgrade_targets, diagnoser.rules, diagnoser.settings
                 )
         raise RefusedError(f"{node} no longer answers")
 
@@ -135,7 +162,7 @@ class RepairPlanner:
             self._wait_until_idle(access)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
         gate = Gate(access, facts)
-        with showing_progress("planning repairs"):
+        with self._operator.progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
                 # The gate predicts the effect of a change. Without ssh, the procedures for several nodes
@@ -143,18 +170,14 @@ class RepairPlanner:
                 # cluster.
                 gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
-                planned = repair_plan(
+                return repair_plan(
                     (),
                     (),
                     plans,
                     facts,
                     gate,
                     lambda rollout: gate_of_node().predict_printed(rollout),
-                )
-                repairs = planned.by_node[name].repairs
-                return planned._replace(
-                    jobs=tuple(job for job in planned.jobs if job.work in repairs)
-                )
+                ).within(scope)
             # There is a proposal for each file that differs between the nodes. With `everywhere`, nodes with
             # an old Python or corosync 2 get the files too.
             files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
@@ -177,25 +200,26 @@ class RepairPlanner:
             ]
             procedures = wanted.cluster_procedures(copies, self.hosts(), findings, self._selected)
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
-        if scope is Scope.FILES:
-            return planned._replace(
-                jobs=tuple(job for job in planned.jobs if isinstance(job.work, Transfer))
-            )
-        return planned
+        return planned.within(scope)
+
+    def would_do_more(self, access: NodeAccess, shown: Collection[Job]) -> bool:
+        """Returns whether --fix-cluster would carry out other jobs than those that were shown."""
+        known = {job.key for job in shown}
+        return any(job.key not in known for job in self.plan(access, Scope.CLUSTER).jobs)
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         """Plans for the findings that are shown, without the repairs that have failed before."""
         (node,) = diagnosis.snapshots.members
-        report, options = diagnosis.report, self.collector.options
+        report = diagnosis.report
 
         def is_shown(finding: Reported) -> bool:
             return self._is_selected(finding) and (
-                options.verbose or finding.severity > Severity.INFO
+                self._request.with_infos or finding.severity > Severity.INFO
             )
 
         planned = plan_node(report, node.facts, access.world(node.name), node.targets, is_shown)
         return sort_by_urgency(
-            defer_failed_here(planned, Journal()), report, selected=bool(options.select)
+            defer_failed_here(planned, Journal()), report, selected=self._request.has_selection
         )
 
     def causes(self) -> dict[str, set[str]]:
@@ -203,7 +227,7 @@ class RepairPlanner:
         these are shown. A finding that names no node counts for all nodes."""
         report = self.diagnosis.report
         shown = [cause.finding for cause in report.causes]
-        if self.collector.options.verbose:
+        if self._request.with_infos:
             shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
         codes: dict[str, set[str]] = {}
         for cause in filter(self._is_selected, shown):
@@ -231,7 +255,7 @@ class RepairPlanner:
             was_busy.append(poll(access, access.routes).in_transition)
             return "the cluster is busy" if was_busy[-1] else ""
 
-        wait(obstacle, IDLE_TIMEOUT, self._say)
+        wait(obstacle, IDLE_TIMEOUT, self._operator.say)
         if was_busy[0]:
             self.diagnose_again()
 
@@ -241,25 +265,25 @@ class RepairPlanner:
         If a node may have a wrong copy of a file, its plan would take that copy for granted, and could
         contradict the plan for the cluster. So a node with a suspect corosync.conf gets no plan, and one
         with a suspect authkey gets only repairs that disrupt nothing."""
-        collector, snapshots, causes = self._full_collector, self.diagnosis.snapshots, self.causes()
+        diagnoser, snapshots, causes = self._full_diagnoser, self.diagnosis.snapshots, self.causes()
         # `doubtful` has the nodes that may have a wrong copy of the file.
         suspect_files = {name: file.file for file in files for name in file.doubtful}
         # The rules are loaded before the threads start, as loading them is not thread-safe. The rules that
         # compare nodes (`peers`) are not needed.
-        collector.rules.load(peers=False)
+        diagnoser.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
         # The preparations are the findings whose edits can be made before a planned upgrade.
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
-        upgrade_targets = parse_targets(collector.options.target) if preparations else None
+        upgrade_targets = self._request.targets if preparations else None
         for_node = partial(
             plan_remote_node,
-            selected=bool(self.collector.options.select),
+            selected=self._request.has_selection,
             upgrade_to=upgrade_targets,
         )
         with ThreadPoolExecutor() as pool:
             futures = {
                 node.name: pool.submit(
-                    for_node, result, node.targets, codes, collector.rules, collector.settings
+                    for_node, result, node.targets, codes, diagnoser.rules, diagnoser.settings
                 )
                 for node, result in zip(snapshots.members, snapshots.node_results, strict=True)
                 if (codes := causes.get(node.name, set()) | preparations)
@@ -268,7 +292,7 @@ class RepairPlanner:
         plans = {}
         for name, future_plan in futures.items():
             if (planned := future_plan.result()) is None:
-                self._say(
+                self._operator.say(
                     f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
                 )
             else:

@@ -1,0 +1,170 @@
+"""The questions and messages of `diagnose --fix` and `--fix-cluster`, while the repairs run."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+
+from hadoctor.cli.options import Options
+from hadoctor.cli.output import Dialogue, write_report
+from hadoctor.cli.terminal import (
+    ask_cluster_name,
+    ask_to_keep_repair,
+    ask_yes_or_no,
+    progress_paused,
+    showing_progress,
+)
+from hadoctor.command import sh
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.repair import events
+from hadoctor.repair.distribute import ManualTransfer, Transfer
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.journal import EntryState, JournalEntry
+from hadoctor.repair.plan import Plan
+from hadoctor.repair.rollout.actions import RolloutRun
+from hadoctor.repair.step import Repair, Status
+from hadoctor.report import jobs
+from hadoctor.report.cluster_board import summary
+from hadoctor.report.job_result import result_lines
+from hadoctor.report.repairs import plan_document
+from hadoctor.report.text import printable
+
+
+class RepairDialogue(Dialogue):
+    """The operator of the repair loop, on the terminal. `on` has the values of --on."""
+
+    ask_cluster_name = staticmethod(ask_cluster_name)
+    confirm_keeping = staticmethod(ask_to_keep_repair)
+    progress = staticmethod(showing_progress)
+
+    def __init__(self, options: Options, scope: Scope, on: Sequence[str]) -> None:
+        super().__init__(options)
+        self._scope = scope
+        self.node_options = (
+            [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
+        )
+        """The words that name the same nodes in the commands that hadoctor suggests."""
+        # With selected rules, all their findings are shown, also info findings.
+        infos = options.verbose or (bool(options.select) and scope is not Scope.FILES)
+        self.report_options = options._replace(verbose=infos)
+        self._may_summarize = scope is Scope.CLUSTER and not options.verbose
+        """Whether a summary may replace the diagnosis before the first plan."""
+        self._introduced = False
+        """Whether the diagnosis or its summary has been shown."""
+
+    def can_be_asked(self) -> bool:
+        return sys.stdin.isatty() and sys.stdout.isatty()
+
+    def confirm_job(self, job: Job) -> bool:
+        name = self._job_name(job)
+        return ask_yes_or_no(printable(f"{name} ({job.intent})?" if job.intent else f"{name}?"))
+
+    def tell_step(self, text: str) -> None:
+        with progress_paused():
+            self.say(f"  {text}")
+
+    def tell(self, event: events.Event) -> None:
+        match event:
+            case events.PlanMade():
+                self._show_plan(event)
+            case events.JobRefused(job, why):
+                self.say(f"- {self._job_name(job)}: {why}")
+            case events.JobBlocked(job, prerequisite):
+                first = self._job_name(prerequisite)
+                self.say(f"- {self._job_name(job)}: not applied: this must come first: {first}")
+            case events.JobStarted(job):
+                self.say(f"- {self._job_name(job)} …")
+            case events.JobEnded(result):
+                self._show_result(result)
+            case events.JobNotTried(job):
+                self.say(f"- {self._job_name(job)}: not tried")
+            case events.RepairRecovered(node, entry):
+                self._say_recovered(node, entry)
+            case events.HistoryUnread(node, why):
+                self.say(f"not checked: whether a run was interrupted on {node} ({why})")
+            case events.InterruptedRunFound(diagnosis, job, number):
+                self._introduce(diagnosis, has_jobs=True)
+                self.show(jobs.jobs_document([job], number))
+                self.say("these are all steps of that run; hadoctor continues where it stopped")
+            case events.InterruptedRunLeft(run):
+                self.say(run.doubt or "unless that run is still at work, it is continued first")
+                self._say_undo(run)
+            case events.InterruptedRunRefused(job, run, why):
+                self.say(f"- {job.title}: {why}")
+                self._say_undo(run)
+
+    def begin(self, diagnosis: Diagnosis) -> None:
+        """Shows the first diagnosis, unless it depends on the plan whether a summary is enough."""
+        if not self._may_summarize:
+            self._introduce(diagnosis, has_jobs=False)
+
+    def show_diagnosis(self, diagnosis: Diagnosis, offer: Plan | None = None) -> None:
+        if self.human:
+            write_report(diagnosis, self.report_options, sys.stdout, offer, repairing=True)
+            if self._scope is not Scope.NODE:
+                self.say("")
+
+    def identity(self, result: JobResult) -> str:
+        """Returns the ID of a result for `hadoctor undo`. With --fix-cluster it includes the node, as IDs
+        of repairs are unique only on their node."""
+        qualified = self._scope is Scope.CLUSTER and result.job.node and result.identity
+        return f"{result.job.node}:{result.identity}" if qualified else result.identity
+
+    def _introduce(self, diagnosis: Diagnosis, *, has_jobs: bool) -> None:
+        """Shows the diagnosis or its summary, once."""
+        if self._introduced:
+            return
+        self._introduced = True
+        if has_jobs and self._may_summarize:
+            self.show(summary(diagnosis))
+        else:
+            self.show_diagnosis(diagnosis)
+
+    def _show_plan(self, made: events.PlanMade) -> None:
+        """Shows the first plan in full, and of a later one what is new."""
+        plan, new_jobs = made.plan, made.new_jobs
+        self._introduce(made.diagnosis, has_jobs=bool(plan.jobs))
+        if self._scope is Scope.NODE:
+            (node_plan,) = plan.by_node.values()
+            repairs = tuple(job.work for job in new_jobs if isinstance(job.work, Repair))
+            to_show = node_plan._replace(repairs=repairs) if made.is_first else Plan(repairs, ())
+            self.show(plan_document(to_show))
+        elif self._scope is Scope.CLUSTER:
+            self.show(jobs.choice_lines(plan if made.is_first else RepairPlan()))
+            self.show(jobs.jobs_document(new_jobs, made.first_number))
+        elif new_jobs or made.is_first:
+            # A proposal says how a file that differs between the nodes would be distributed.
+            for proposal in plan.proposals:
+                self.show(jobs.distribution_document(proposal))
+
+    def _show_result(self, result: JobResult) -> None:
+        if self._scope is Scope.FILES:
+            undo = sh("on {}: hadoctor undo {}", result.job.node, result.identity)
+        else:
+            undo = sh("hadoctor undo {} {}", self.node_options, self.identity(result))
+        for line in result_lines(result, undo):
+            self.say(f"  {line}")
+        work = result.job.work
+        if not isinstance(work, Transfer):
+            return
+        if result.verified and self._scope is Scope.FILES:
+            copy = ("cp", result.backup) if result.backup else ("rm",)
+            self.say("  " + sh("or without hadoctor: {} {}", copy, work.order.path))
+        # The node could not fetch the authkey, so the user is told how to copy it.
+        elif result.state is Status.NO_ROUTE:
+            self.say("")
+            self.show(jobs.manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
+
+    def _say_recovered(self, node: str, entry: JournalEntry) -> None:
+        where = "" if self._scope is Scope.NODE else f" on {node}"
+        if entry.state is EntryState.UNDONE:
+            self.say(f"rolled back, because it was interrupted{where}: {entry.title}")
+        else:
+            self.say(f"interrupted{where}, but rollback failed: {entry.title} ({entry.why})")
+
+    def _say_undo(self, run: RolloutRun) -> None:
+        self.say(sh("  to undo it: hadoctor undo {} {}", self.node_options, run.identity))
+
+    def _job_name(self, job: Job) -> str:
+        return job.title if self._scope is Scope.NODE else jobs.job_title(job)

@@ -1,0 +1,209 @@
+"""Carries out one job of a repair plan, verifies it, and decides whether it is kept or rolled back."""
+
+from __future__ import annotations
+
+from hadoctor.engine import Report
+from hadoctor.engine.fix import new_errors
+from hadoctor.repair.apply import DeferSignals, StoppedError
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute import Transfer, why_unverified
+from hadoctor.repair.health import (
+    Approval,
+    LiveLoss,
+    LossKind,
+    added_errors,
+    describe_losses,
+    why_unresolved,
+)
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.jobs import Job, Scope
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunState
+from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.step import Repair, Run, Status
+
+SETTLE_SECONDS = 45.0
+"""Seconds after a rollout within which its findings must be gone."""
+_LOSSES_WITHOUT_ROLLBACK = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
+"""A loss is a way in which the cluster is worse off after a job than before. These kinds do not cause a
+rollback, which would not make up for them, but only disrupt the services again."""
+
+
+class JobRun:
+    """The execution of one job. It records the state of the cluster when it is created, and leaves the
+    planner with a new diagnosis."""
+
+    def __init__(
+        self,
+        job: Job,
+        sessions: Sessions,
+        planner: RepairPlanner,
+        operator: RepairOperator,
+        operations: Operations,
+    ) -> None:
+        self._job, self._sessions, self._planner = job, sessions, planner
+        self._operator, self._operations = operator, operations
+        self._tell = operator.tell_step
+        self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
+        self._before = planner.report_on(job.node)
+        # The baseline records the health of the cluster before the job. A copied file has no effect on the
+        # running daemons, so it needs none.
+        is_copy = isinstance(job.work, Transfer)
+        self._baseline = None if is_copy else operations.baseline(sessions.access, self._tell)
+        self._losses: list[LiveLoss] | None = None
+        """The result of `_unaccepted_losses`, once it has been measured."""
+        self._accepted_meanwhile = Approval(job.disruption, job.prediction.losses)
+        """What the user has accepted for the time of the job, including losses that end with it."""
+
+    def carry_out(self, *, ask: bool) -> JobResult:
+        """Applies the job and verifies it. With `ask`, the user must confirm a repair of this node that
+        could cut their connection, or else it is rolled back."""
+        job = self._job
+        if isinstance(job.work, Rollout):
+            outcome = self._operations.run_rollout(
+                job.title,
+                job.work,
+                self._sessions,
+                self._accepted_meanwhile,
+                self._tell,
+                self._objection,
+            )
+            return self._with_damage(JobResult(job, *outcome))
+        with self._operator.progress("  applying and verifying"):
+            return self._with_damage(self._apply_on_node(job.work, ask=ask))
+
+    def resume(self, run: RolloutRun) -> JobResult:
+        """Continues an interrupted run in its direction, which may be an undo, and returns the result."""
+        outcome = self._operations.resume_run(
+            run, self._sessions, self._accepted_meanwhile, self._tell
+        )
+        result = JobResult(self._job, *outcome)
+        goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
+        worse = describe_losses(self._unaccepted_losses()) if result.state is goal else ()
+        return result._replace(resumed=result.state is goal, worse=tuple(worse))
+
+    def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
+        """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
+        session, failed, interrupted = self._sessions[self._job.node], False, False
+        with DeferSignals() as signals:
+            try:
+                with signals.deferring():
+                    result = session.begin(work)
+                why = self._objection() if result.status is Status.WAITING else result.why
+                failed = bool(why)
+                # `WAITING` means that the change is applied, but not yet confirmed. `cuts_off` means that a
+                # mistake in it could cut the operator's connection.
+                may_cut_connection = (
+                    isinstance(work, Repair) and work.cuts_off and result.status is Status.WAITING
+                )
+                if (
+                    not why
+                    and may_cut_connection
+                    and ask
+                    and self._planner.scope is Scope.NODE
+                    and not self._operator.confirm_keeping()
+                ):
+                    why = "nobody confirmed it"
+            except StoppedError as error:
+                why, interrupted = str(error), True
+            # The node waits for a decision: an empty string keeps the change, and a reason rolls it back.
+            # None also rolls it back, and stands for an interruption or a missing confirmation.
+            with signals.deferring(check=False):
+                if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
+                    result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
+                elif result.status is Status.WAITING:
+                    result = session.decide(why if failed or not why else None)
+                    why = why if result.status is Status.UNDONE else result.why
+        return JobResult(
+            self._job, result.entry, result.status, why, (), result.backup, interrupted
+        )
+
+    def _objection(self) -> str:
+        """Returns why the change must be rolled back, or an empty string."""
+        work = self._job.work
+        if isinstance(work, Transfer):
+            self._planner.diagnose_again()
+            return why_unverified(work, self._planner.hosts())
+        # `settle` is the number of seconds within which the findings of a repair must be gone.
+        limit = work.settle if isinstance(work, Repair) else SETTLE_SECONDS
+        try:
+            why = why_unresolved(
+                self._job.cures,
+                self._before,
+                self._fresh_report,
+                limit,
+                self._is_reacting,
+                self._tell,
+            )
+        except RefusedError as error:
+            return str(error)
+        # If a repair could cut the connection, a timer on the node rolls it back unless it is confirmed
+        # soon. There is then no time to measure the losses, as that waits until the cluster has settled.
+        if why or (isinstance(work, Repair) and work.cuts_off):
+            return why
+        return "; ".join(
+            describe_losses(
+                loss
+                for loss in self._unaccepted_losses()
+                if loss.kind not in _LOSSES_WITHOUT_ROLLBACK
+            )
+        )
+
+    def _fresh_report(self) -> Report:
+        """Diagnoses again and returns the report. It leaves out the errors that the job has not caused but
+        only made visible, such as faults behind a firewall that it has opened."""
+        self._planner.diagnose_again()
+        answering = {node.name for node in self._planner.diagnosis.snapshots.members}
+        # The first node that is missing ends the verification.
+        for name in set(self._nodes) - answering:
+            raise RefusedError(f"{name} no longer answers")
+        report = self._planner.report_on(self._job.node)
+        revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
+        findings = (
+            reported
+            for reported in report.findings
+            if not (reported.code in revealed and self._job.reveals(reported))
+        )
+        return report._replace(findings=tuple(findings))
+
+    def _is_reacting(self) -> bool:
+        """Returns whether the cluster or the node is still reacting to the change."""
+        access, work, name = self._sessions.access, self._job.work, self._job.node
+        if not isinstance(work, Repair):
+            return self._operations.poll(access, self._nodes).in_transition
+        (node,) = (node for node in self._planner.diagnosis.snapshots.members if node.name == name)
+        return self._operations.is_reacting(work, node.facts, access.world(name))
+
+    def _rollback_harm(self, work: Repair | Transfer) -> str:
+        """Returns the harm that a rollback would do, or an empty string."""
+        if isinstance(work, Transfer):
+            return ""
+        # Each `Run` step runs a command, and `undo` is the command that reverses it.
+        commands = [step.undo for step in reversed(work.steps) if isinstance(step, Run)]
+        prediction = self._operations.gate(self._sessions.access, self._nodes).undo(
+            self._job.node, work.cures, commands
+        )
+        return "; ".join(prediction.objections)
+
+    def _unaccepted_losses(self) -> list[LiveLoss]:
+        """Returns the losses beyond those that the user has accepted. They are measured only once."""
+        if self._losses is None and self._baseline:
+            lasting = frozenset(self._job.prediction.lasting_losses)
+            self._losses = self._baseline.losses(Approval(self._job.disruption, lasting))
+        return self._losses or []
+
+    def _with_damage(self, result: JobResult) -> JobResult:
+        """Returns the result with the ways in which the cluster is now worse than before. After a failed job,
+        every loss counts: an empty `Approval` accepts none."""
+        if result.state in (Status.KEPT, RunState.DONE):
+            return result._replace(worse=tuple(describe_losses(self._unaccepted_losses())))
+        if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
+            return result
+        worse = describe_losses(self._baseline.losses(Approval())) if self._baseline else []
+        try:
+            worse += added_errors(self._before, self._fresh_report())
+        except RefusedError as error:
+            worse.append(str(error))
+        return result._replace(worse=tuple(worse))

@@ -1,0 +1,224 @@
+"""The loop of `--fix` and `--fix-cluster`, which plans, asks for, applies and verifies each repair."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.repair import events
+from hadoctor.repair.consent import Consent, StopConsent
+from hadoctor.repair.distribute import Transfer
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.job_run import JobRun
+from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.journal import EntryState
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.status import NodeAccess
+
+
+class RepairOutcome(NamedTuple):
+    """What one run of repairs has planned and done."""
+
+    first_plan: RepairPlan | None
+    """None if the run ended before it had planned."""
+    last_plan: RepairPlan
+    shown: tuple[Job, ...]
+    """All jobs that were shown to the user, also those of earlier plans."""
+    results: tuple[JobResult, ...]
+    failed: bool
+    why_no_changes: str
+    """Why the run was not allowed to change anything; empty if it was."""
+
+
+class RepairLoop:
+    """One run of repairs, within the scope of its planner. Raises UsageError if --stop-cluster names
+    another cluster."""
+
+    def __init__(
+        self,
+        planner: RepairPlanner,
+        consent: Consent,
+        operator: RepairOperator,
+        operations: Operations,
+    ) -> None:
+        self._planner, self._scope, self._consent = planner, planner.scope, consent
+        self._operator, self._operations = operator, operations
+        nodes = {node.name: node.facts for node in planner.diagnosis.snapshots.members}
+        self._stop_consent = StopConsent(nodes, consent.stop_cluster)
+        self._first_plan: RepairPlan | None = None
+        self._last_plan = RepairPlan()
+        self._shown: list[Job] = []
+        self._failed = False
+        self.results: list[JobResult] = []
+        """The results so far, which also count if `run` ends with an error."""
+
+    def run(self, access: NodeAccess, *, is_root: bool) -> RepairOutcome:
+        """Plans the repairs, and carries them out if that is allowed. `access` needs no lock. Raises
+        RefusedError if another run has locked a node, or if a node is lost between two jobs."""
+        scope = self._scope
+        # With --all, --on or --fix-cluster, hadoctor's agent runs as root on each node, so only a local
+        # repair needs root here.
+        why_no_changes = self._consent.why_no_changes(
+            self._operator, is_root=is_root or scope is not Scope.NODE
+        )
+        to_lock = self._planner.diagnosis.snapshots.node_results
+        # --fix-cluster plans in `_run_jobs`, after it has locked the nodes and finished interrupted runs.
+        # If it may change nothing, it plans here instead, unless there is an interrupted run to show.
+        if scope is not Scope.CLUSTER or (why_no_changes and not self._show_unfinished(access)):
+            self._plan(access)
+        if scope is Scope.FILES:
+            # Only the nodes that get a file are locked.
+            to_lock = [
+                node for node in to_lock if any(job.node == node.name for job in self._shown)
+            ]
+        if not why_no_changes and (to_lock or scope is Scope.NODE):
+            here = access if scope is Scope.NODE else None
+            with self._operations.lock(to_lock, here) as sessions:
+                self._run_jobs(sessions, access if scope is Scope.FILES else sessions.access)
+        return RepairOutcome(
+            self._first_plan,
+            self._last_plan,
+            tuple(self._shown),
+            tuple(self.results),
+            self._failed,
+            why_no_changes,
+        )
+
+    def _run_jobs(self, sessions: Sessions, access: NodeAccess) -> None:
+        """Carries out the jobs. It plans again after each one, as a job may reveal further problems."""
+        if self._recover(sessions):
+            self._planner.diagnose_again()
+        elif self._scope is not Scope.CLUSTER and not self._shown:
+            return
+        if self._failed and self._scope is not Scope.NODE:
+            return
+        if self._first_plan is None or any(session.recovered for session in sessions.values()):
+            self._plan(access)
+        tried: set[object] = set()
+        while job := next((job for job in self._last_plan.jobs if job.key not in tried), None):
+            tried.add(job.key)
+            if refusal := self._refusal(job, sessions, access):
+                self._operator.tell(refusal)
+                continue
+            result = self._start(job, sessions).carry_out(ask=not self._consent.yes)
+            self._record(result)
+            # With --fix alone, the repairs are independent, so the next one is tried after a failure that
+            # did no harm. Jobs on several nodes build on each other, so any failure ends the run.
+            if not result.verified and (
+                result.worse or result.interrupted or self._scope is not Scope.NODE
+            ):
+                for untried in (other for other in self._last_plan.jobs if other.key not in tried):
+                    self._operator.tell(events.JobNotTried(untried))
+                return
+            self._plan(access)
+
+    def _plan(self, access: NodeAccess) -> RepairPlan:
+        """Plans for the cluster as it is now, and shows what is new."""
+        plan = self._last_plan = self._planner.plan(access)
+        new_jobs = tuple(job for job in plan.jobs if not any(map(job.has_same_work, self._shown)))
+        is_first = self._first_plan is None
+        self._operator.tell(
+            events.PlanMade(self._planner.diagnosis, plan, new_jobs, len(self._shown) + 1, is_first)
+        )
+        if is_first:
+            self._first_plan = plan
+        self._shown += new_jobs
+        return plan
+
+    def _refusal(
+        self, job: Job, sessions: Sessions, access: NodeAccess
+    ) -> events.JobRefused | events.JobBlocked | None:
+        """Asks the user to confirm a job if necessary. Returns None if the job is to be applied."""
+        if job.node and not sessions.reached([job.node]):
+            why = sessions.unreachable.get(job.node, "it was not in the first plan")
+            self._failed |= self._scope is not Scope.CLUSTER
+            return events.JobRefused(job, f"not applied: {job.node} could not be locked: {why}")
+        # A job without a node is a rollout. It must wait for the jobs that copy files or open blocked
+        # links.
+        prerequisite = next(
+            (other for other in self._last_plan.jobs if other.is_prerequisite), None
+        )
+        if prerequisite and not job.node:
+            return events.JobBlocked(job, prerequisite)
+        if refusal := self._consent_refusal(job):
+            return events.JobRefused(job, refusal)
+        if not self._consent.yes:
+            # The user may have taken long to answer, so check that the job is still in the plan.
+            self._planner.diagnose_again()
+            if not any(map(job.has_same_work, self._plan(access).jobs)):
+                why = "skipped because the cluster has changed since the plan"
+                return events.JobRefused(job, why)
+        return None
+
+    def _consent_refusal(self, job: Job) -> str:
+        """Returns why the user does not allow a job, or an empty string."""
+        if refusal := self._consent.refusal(job, self._operator):
+            return refusal
+        if not job.stops_cluster:
+            return ""
+        refusal = self._stop_consent.refusal(self._operator, yes=self._consent.yes)
+        return f"not applied: {refusal}" if refusal else ""
+
+    def _start(self, job: Job, sessions: Sessions) -> JobRun:
+        self._operator.tell(events.JobStarted(job))
+        return JobRun(job, sessions, self._planner, self._operator, self._operations)
+
+    def _record(self, result: JobResult) -> None:
+        self.results.append(result)
+        self._failed |= not result.verified
+        if isinstance(result.job.work, Transfer) and result.verified:
+            self._planner.installed.append(result.job.work)
+        self._operator.tell(events.JobEnded(result))
+
+    # Interrupted runs are dealt with first, as it is only clear afterwards which other repairs are needed.
+
+    def _recover(self, sessions: Sessions) -> bool:
+        """Reports the repairs that were interrupted, and finishes interrupted rollouts. Returns whether
+        there were any."""
+        recovered = [
+            (name, entry) for name, session in sessions.items() for entry in session.recovered
+        ]
+        for name, entry in recovered:
+            if entry.state is not EntryState.UNDONE:
+                self._failed |= self._scope is not Scope.CLUSTER
+            self._operator.tell(events.RepairRecovered(name, entry))
+        runs = self._operations.read_runs(sessions) if self._scope is Scope.CLUSTER else ()
+        unfinished = [run for run in runs if run.is_unfinished]
+        for run in unfinished:
+            job = self._show_interrupted(run, sessions.access)
+            # `run.doubt` says why the run must not be resumed, if there is such a reason.
+            if refusal := run.doubt or self._consent_refusal(job):
+                self._operator.tell(events.InterruptedRunRefused(job, run, refusal))
+                self._failed = True
+            else:
+                self._record(self._start(job, sessions).resume(run))
+            if self._failed:
+                break
+        return bool(recovered or unfinished)
+
+    def _show_unfinished(self, access: NodeAccess) -> bool:
+        """Shows the interrupted rollouts without continuing them. Returns whether there are any."""
+        history = self._operations.read_history(self._planner.diagnosis.snapshots.node_results)
+        for name, why in history.failures.items():
+            self._operator.tell(events.HistoryUnread(name, why))
+        unfinished = [run for run in history.runs if run.is_unfinished]
+        for run in unfinished:
+            self._show_interrupted(run, access)
+            self._operator.tell(events.InterruptedRunLeft(run))
+        return bool(unfinished)
+
+    def _show_interrupted(self, run: RolloutRun, access: NodeAccess) -> Job:
+        """Shows the job that finishes an interrupted run, and returns it."""
+        verb = "undo" if run.state is RunState.UNDOING else "finish"
+        job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
+        if not run.doubt:
+            gate = self._operations.gate(access, run.rollout.nodes)
+            job = job._replace(prediction=gate.predict_remainder(run))
+        self._shown.append(job)
+        self._operator.tell(
+            events.InterruptedRunFound(self._planner.diagnosis, job, len(self._shown))
+        )
+        return job

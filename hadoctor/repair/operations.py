@@ -1,0 +1,55 @@
+"""The ways in which the repair loop and the undo reach live nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import NamedTuple
+
+from hadoctor.collect.probe.world import World
+from hadoctor.collect.remote.connection import Connection
+from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.facts import Facts
+from hadoctor.repair import sessions, status
+from hadoctor.repair.executor import EntryInfo
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import Approval, Baseline
+from hadoctor.repair.journal import Unreadable
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout import run
+from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunOutcome
+from hadoctor.repair.sessions import RepairHistory, Sessions
+from hadoctor.repair.status import ClusterStatus, NodeAccess, Notify
+from hadoctor.repair.step import Repair
+
+
+class Operations(NamedTuple):
+    """The code that decides calls these only through this value, so that it also runs without a cluster."""
+
+    lock: Callable[[Sequence[NodeResult], NodeAccess | None], Sessions]
+    poll: Callable[[NodeAccess, Iterable[str]], ClusterStatus]
+    is_reacting: Callable[[Repair, Facts, World], bool]
+    gate: Callable[[NodeAccess, Iterable[str]], Gate]
+    baseline: Callable[[NodeAccess, Notify], Baseline]
+    read_journal: Callable[[Connection], Sequence[EntryInfo | Unreadable]]
+    read_history: Callable[[Sequence[NodeResult]], RepairHistory]
+    read_runs: Callable[[Sessions], Sequence[RolloutRun]]
+    run_rollout: Callable[[str, Rollout, Sessions, Approval, Notify, Callable[[], str]], RunOutcome]
+    resume_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
+    predict_undo: Callable[[RolloutRun, Sessions], Prediction]
+    undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
+
+
+LIVE = Operations(
+    lock=Sessions,
+    poll=status.poll,
+    is_reacting=status.is_reacting,
+    gate=Gate,
+    baseline=Baseline,
+    read_journal=sessions.read_journal,
+    read_history=sessions.read_history,
+    read_runs=run.read_runs,
+    run_rollout=run.run_rollout,
+    resume_run=run.resume,
+    predict_undo=run.predict_undo,
+    undo_run=run.undo_run,
+)

@@ -1,0 +1,44 @@
+"""How repairs talk to the person who runs them. The command line implements this for a terminal."""
+
+from __future__ import annotations
+
+from contextlib import AbstractContextManager
+from typing import TYPE_CHECKING, Protocol
+
+if TYPE_CHECKING:
+    from hadoctor.repair.events import Event
+    from hadoctor.repair.jobs import Job
+
+
+class UsageError(Exception):
+    """Nothing was changed, as the request is incomplete or does not fit the cluster."""
+
+
+class Operator(Protocol):
+    """What both a repair and an undo need from the person."""
+
+    def can_be_asked(self) -> bool:
+        """Returns whether somebody is there to answer questions."""
+
+    def ask_cluster_name(self, name: str) -> str:
+        """Asks to confirm a stop of all nodes by typing `name`, and returns what was typed."""
+
+    def progress(self, activity: str) -> AbstractContextManager[None]:
+        """Shows the activity while the block runs."""
+
+    def tell_step(self, text: str) -> None:
+        """Reports a step of a running change, or what it waits for."""
+
+
+class RepairOperator(Operator, Protocol):
+    def confirm_job(self, job: Job) -> bool:
+        """Asks whether to apply a job."""
+
+    def confirm_keeping(self) -> bool:
+        """Asks whether to keep a repair that could have cut the connection. No answer in time is no."""
+
+    def say(self, text: str) -> None:
+        """Reports what delays or limits the planning."""
+
+    def tell(self, event: Event) -> None:
+        """Reports a plan, or what has become of a job."""

@@ -1,0 +1,231 @@
+"""Chooses the repair or rollout to undo, asks for consent, undoes it, and judges the outcome."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from enum import Enum, auto
+from typing import NamedTuple, Protocol
+
+from hadoctor.collect.remote.connection import LostError
+from hadoctor.phrase import listed
+from hadoctor.repair.consent import StopConsent
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.health import Approval, describe_losses
+from hadoctor.repair.jobs import stops_cluster
+from hadoctor.repair.journal import JournalEntry
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.operator import Operator, UsageError
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.status import refuse_any
+from hadoctor.repair.step import Status
+from hadoctor.repair.undo_items import UndoItem, undo_items
+
+
+class UndoOperator(Operator, Protocol):
+    @property
+    def list_command(self) -> str:
+        """Returns the command with which this person can list the repairs."""
+
+    def confirm_undo(self, description: str) -> bool:
+        """Asks whether to undo a change."""
+
+    def tell_recovered(self, node: str, entry: JournalEntry) -> None:
+        """Reports an interrupted repair that its node has tried to roll back."""
+
+    def tell_unreachable(self, node: str, why: str) -> None:
+        """Reports a node whose journal cannot be read."""
+
+    def tell_irreversible(self, item: UndoItem) -> None:
+        """Reports a repair that is skipped, as it cannot be undone."""
+
+    def tell_prediction(self, prediction: Prediction) -> None:
+        """Shows what the undo will do to the cluster."""
+
+
+class UndoState(Enum):
+    UNDONE = auto()
+    ALREADY_UNDONE = auto()
+    PARTLY_UNDONE = auto()
+    FAILED = auto()
+    LOST = auto()
+    """The connection ended before the node had reported the result."""
+    DECLINED = auto()
+    """The user has answered no."""
+    IRREVERSIBLE = auto()
+    """None of the repairs in question can be undone."""
+
+
+class UndoOutcome(NamedTuple):
+    item: UndoItem
+    state: UndoState
+    why: str = ""
+    """What was not undone."""
+    worse: tuple[str, ...] = ()
+    """The unpredicted ways in which the cluster is now worse off."""
+    skipped_newer: bool = False
+    """Whether newer repairs were skipped, as they cannot be undone."""
+
+    @property
+    def succeeded(self) -> bool:
+        is_undone = self.state in (UndoState.UNDONE, UndoState.ALREADY_UNDONE)
+        return is_undone and not self.worse and not self.skipped_newer
+
+
+def must_ask(operator: Operator, *, yes: bool, all_nodes: bool) -> bool:
+    """Returns whether an undo needs a confirmation. Without a terminal and without --yes, a repair of this
+    node is undone all the same; for all nodes, this raises UsageError."""
+    if yes:
+        return False
+    if all_nodes and not operator.can_be_asked():
+        raise UsageError("nothing was undone: there is no terminal to ask; use --yes")
+    return operator.can_be_asked()
+
+
+class UndoRun:
+    """One run of `hadoctor undo`. `stop_consent` is None if the run is for this node alone; a rollout (a
+    change of the whole cluster) cannot be undone then."""
+
+    def __init__(
+        self,
+        sessions: Sessions,
+        stop_consent: StopConsent | None,
+        operator: UndoOperator,
+        operations: Operations,
+        *,
+        ask: bool,
+    ) -> None:
+        self._sessions, self._stop_consent, self._ask = sessions, stop_consent, ask
+        self._operator, self._operations = operator, operations
+        self._all_nodes = stop_consent is not None
+
+    def undo(self, identity: str | None, unreachable: Sequence[str] = ()) -> UndoOutcome:
+        """Undoes the change with this ID; without one, an unfinished run or else the latest change.
+        `unreachable` has the nodes that did not answer before the others were locked. Raises RefusedError
+        or UsageError before anything is changed."""
+        sessions, operator = self._sessions, self._operator
+        if not self._all_nodes:
+            refuse_any(sessions.unreachable.values())
+        journals = {}
+        for name, session in sessions.items():
+            for entry in session.recovered:
+                operator.tell_recovered(name, entry)
+            # A node whose connection is lost counts as unreachable.
+            with suppress(LostError):
+                journal = self._operations.read_journal(session.connection)
+                # For this node alone, the key is empty, so that the IDs are shown without a node.
+                journals[name if self._all_nodes else ""] = journal
+        runs = self._operations.read_runs(sessions) if self._all_nodes else ()
+        for name, why in sessions.unreachable.items():
+            operator.tell_unreachable(name, why)
+        # An unfinished run comes first even if it is not the latest, as it blocks all changes to the
+        # cluster.
+        identity = identity or next((run.identity for run in runs if run.is_unfinished), None)
+        if identity is None and (missing := [*unreachable, *sessions.unreachable]):
+            where = listed(missing)
+            raise RefusedError(
+                f"the latest repair may be on {where}, so name one: {operator.list_command}"
+            )
+        candidates = self._candidates(undo_items(journals, runs), identity)
+        for number, item in enumerate(reversed(candidates)):
+            if item.unreadable:
+                # The user means this repair: undoing an older one instead would be a surprise.
+                raise RefusedError(f"{item.name} {item.title}")
+            if not item.lasting_effects:
+                return self._undo_item(item, runs)._replace(skipped_newer=number > 0)
+            operator.tell_irreversible(item)
+        return UndoOutcome(candidates[-1], UndoState.IRREVERSIBLE)
+
+    def _candidates(self, items: Sequence[UndoItem], identity: str | None) -> list[UndoItem]:
+        """Returns the items that the user may mean, oldest first. Raises UsageError if there is none."""
+        if identity is None:
+            candidates = [item for item in items if item.in_effect]
+            if not candidates:
+                elsewhere = "" if self._all_nodes else " on this node; for all nodes, add --all"
+                raise UsageError(f"there is no repair to undo{elsewhere}")
+            return candidates
+        candidates = [item for item in items if identity in (item.name, item.identity)]
+        if not candidates:
+            how_to_list = self._operator.list_command
+            raise UsageError(f"unknown repair {identity!r}; to list all repairs: {how_to_list}")
+        if len(candidates) > 1:
+            names = " or ".join(item.name for item in candidates)
+            raise UsageError(f"several nodes have a repair with this ID: use {names}")
+        return candidates
+
+    def _undo_item(self, item: UndoItem, runs: Sequence[RolloutRun]) -> UndoOutcome:
+        # Repairs and rollouts use the same word for this state.
+        if item.state == RunState.UNDONE.value:
+            return UndoOutcome(item, UndoState.ALREADY_UNDONE)
+        run = next((run for run in runs if run.identity == item.identity), None)
+        return self._undo_rollout(item, run) if run else self._undo_repair(item)
+
+    def _undo_repair(self, item: UndoItem) -> UndoOutcome:
+        access, node = self._sessions.access, item.node or next(iter(self._sessions))
+        try:
+            commands = self._sessions[node].undo_commands(item.identity)
+        except LostError as error:
+            raise RefusedError(f"{node}: {error}") from error
+
+        def predict() -> Prediction:
+            return self._operations.gate(access, access.routes).undo(node, item.cures, commands)
+
+        prediction = predict()
+        if not self._confirm(item.description, prediction):
+            return UndoOutcome(item, UndoState.DECLINED)
+        if self._ask:
+            # The cluster may have changed while the user was answering, so the prediction is repeated.
+            refuse_any(predict().objections)
+        # The baseline records the health of the cluster. Afterwards it gives the losses (the ways in which
+        # the cluster is worse off) beyond the predicted ones, which the user has approved.
+        baseline = self._operations.baseline(access, self._operator.tell_step)
+        with self._operator.progress("undoing"):
+            result = self._sessions[node].undo(item.identity)
+        if result.status is Status.UNCHANGED:
+            raise RefusedError(result.why)
+        if result.status is Status.LOST:
+            return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
+        worse = describe_losses(baseline.losses(Approval(prediction.disruption, prediction.losses)))
+        return _outcome(item, result.why, worse, undone=result.status is Status.UNDONE)
+
+    def _undo_rollout(self, item: UndoItem, run: RolloutRun) -> UndoOutcome:
+        sessions, operator = self._sessions, self._operator
+        prediction, disruption = (
+            self._operations.predict_undo(run, sessions),
+            run.rollout.disruption,
+        )
+        if prediction.disruption > disruption and not (self._ask or run.is_unfinished):
+            why = f"it disrupts more than the repair did, so it needs a confirmation: {prediction.lines[-1]}"
+            refuse_any((*prediction.objections, why))
+        disruption = max(disruption, prediction.disruption)
+        if not self._confirm(f"{item.description} (disruption: {disruption.word})", prediction):
+            return UndoOutcome(item, UndoState.DECLINED)
+        if self._stop_consent and stops_cluster(run.rollout):
+            refuse_any(filter(None, [self._stop_consent.refusal(operator, yes=not self._ask)]))
+        baseline = self._operations.baseline(sessions.access, operator.tell_step)
+        outcome = self._operations.undo_run(
+            run, sessions, Approval(disruption, prediction.losses), operator.tell_step
+        )
+        if outcome.state is RunState.REFUSED:
+            raise RefusedError(outcome.why)
+        worse = describe_losses(
+            baseline.losses(Approval(disruption, frozenset(prediction.lasting_losses)))
+        )
+        return _outcome(item, outcome.why, worse, undone=outcome.state is RunState.UNDONE)
+
+    def _confirm(self, description: str, prediction: Prediction) -> bool:
+        """Shows the prediction, asks the user if necessary, and returns whether to go on. Raises
+        RefusedError if the prediction has objections."""
+        refuse_any(prediction.objections)
+        self._operator.tell_prediction(prediction)
+        return not self._ask or self._operator.confirm_undo(description)
+
+
+def _outcome(item: UndoItem, why: str, worse: Sequence[str], *, undone: bool) -> UndoOutcome:
+    if not undone:
+        return UndoOutcome(item, UndoState.FAILED, why, tuple(worse))
+    return UndoOutcome(
+        item, UndoState.PARTLY_UNDONE if why else UndoState.UNDONE, why, tuple(worse)
+    )

@@ -1,0 +1,87 @@
+"""What `hadoctor undo` lists and chooses from: the repairs of nodes, and the changes of a whole cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from hadoctor.repair.executor import EntryInfo
+from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.step import CuredSymptom
+
+_TIMESTAMP_LENGTH = len("20250101T000000Z")
+"""The length of the timestamp with which all IDs begin."""
+
+
+class UndoItem(NamedTuple):
+    """A repair of one node, or a change of the whole cluster."""
+
+    identity: str
+    """The ID of the repair or change, which begins with a timestamp."""
+    title: str
+    state: str
+    node: str = ""
+    """The node of the repair. It is empty for this node, and for the whole cluster."""
+    notes: str = ""
+    """Remarks for the list, such as why the repair has failed."""
+    in_effect: bool = True
+    """Whether the repair is still applied, fully or in part."""
+    lasting_effects: str = ""
+    """The effects that remain, if no part of the repair can be undone."""
+    unreadable: bool = False
+    """Whether its entry in the journal cannot be read."""
+    cures: tuple[CuredSymptom, ...] = ()
+    """The findings that the repair has cured."""
+
+    @property
+    def name(self) -> str:
+        """Returns the ID with its node, as IDs are unique only on their node."""
+        return f"{self.node}:{self.identity}" if self.node else self.identity
+
+    @property
+    def description(self) -> str:
+        """Returns the title with the node."""
+        place = f" on {self.node}" if self.node else ""
+        return self.title.removesuffix(place) + place
+
+    def __str__(self) -> str:
+        notes = f" ({self.notes})" if self.notes else ""
+        return f"{self.name}  {self.state:<8}  {self.title}{notes}"
+
+
+def undo_items(
+    journals: Mapping[str, Sequence[EntryInfo | Unreadable]], changes: Iterable[RolloutRun]
+) -> list[UndoItem]:
+    """Returns the repairs and the changes of the cluster, oldest first as far as the clocks of the nodes
+    agree."""
+    items = [
+        _item_from_journal(entry, name) for name in sorted(journals) for entry in journals[name]
+    ]
+    for run in changes:
+        state = "unfinished" if run.is_unfinished else run.state.value
+        # `doubt` says why the run must not be resumed or undone, if there is such a reason.
+        notes, in_effect = run.doubt or run.why, run.state is not RunState.UNDONE
+        items.append(UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect))
+    return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])
+
+
+def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:
+    if isinstance(record, Unreadable):
+        return UndoItem(
+            record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
+        )
+    entry, reversibility = record.entry, record.reversibility
+    irreversible = not entry.state.is_unfinished and not reversibility.is_possible
+    # A journal of an older release may list a repair as undone although it cannot be undone.
+    state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
+    return UndoItem(
+        entry.identity,
+        entry.title,
+        state.value,
+        node,
+        "; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
+        entry.state in (EntryState.KEPT, EntryState.STUCK),
+        "" if reversibility.is_possible else "; ".join(reversibility.lasting_effects),
+        cures=entry.cures,
+    )

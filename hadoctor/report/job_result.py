@@ -1,0 +1,59 @@
+"""Shows the result of a repair, of the copy of a file, or of a rollout."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.rollout.actions import RunState
+from hadoctor.repair.step import Repair, Status, planned_reversibility
+
+_FAILURE_TEXTS: dict[Status | RunState, str] = {
+    Status.UNCHANGED: "FAILED, nothing was changed",
+    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
+    Status.UNDONE: "FAILED and rolled back",
+    Status.STUCK: "FAILED, and rollback failed too",
+    Status.LOST: "FAILED; the node rolls the change back unless the confirmation has reached it",
+    Status.KEPT: "applied, but not confirmed",
+    RunState.REFUSED: "not started",
+    RunState.UNDONE: "FAILED and rolled back",
+    RunState.STUCK: "FAILED, and rollback failed too",
+}
+_INTERRUPTED_TEXT = (
+    "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
+)
+
+
+def result_lines(result: JobResult, undo: str) -> Iterator[str]:
+    """Yields the lines that describe the result. `undo` is the command that undoes the job."""
+    work, worse = result.job.work, "; ".join(result.worse)
+    irreversible = isinstance(work, Repair) and not planned_reversibility(work).is_possible
+    undo_note = "cannot be undone" if irreversible else f"undo: {undo}"
+    if result.resumed:
+        # The line does not say "verified": the stored run does not name the findings that it should
+        # cure, so they were not checked.
+        yield result.state.value
+    elif result.succeeded:
+        yield f"done; {undo_note}" if worse else f"done and verified; {undo_note}"
+    elif result.state in (Status.UNDONE, RunState.UNDONE) and worse:
+        yield f"FAILED, and its steps were undone: {result.why}"
+    elif irreversible and result.state is Status.STUCK:
+        yield f"FAILED and cannot be undone: {result.why}"
+    else:
+        yield f"{_FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)}: {result.why}"
+    if worse:
+        yield f"the cluster is not as before: {worse}"
+        yield "hadoctor changes nothing more; start with the first 'fix' line below"
+
+
+def result_object(result: JobResult, identity: str) -> dict[str, Any]:
+    """Returns a result as a JSON object. `identity` is its ID as `hadoctor undo` takes it."""
+    return {
+        "title": result.job.title,
+        "node": result.job.node or None,
+        "id": identity or None,
+        "state": result.state.value,
+        "why": result.why or None,
+        "worse": list(result.worse),
+    }
