@@ -71,6 +71,14 @@ packages: $(BIN)/hadoctor
 	rm -rf dist/html dist/*.deb dist/*.rpm
 	$(BIN)/python packaging dist --release $(RELEASE)
 
+# How many small deliberate bugs the tests catch in the code that guards against harm. MODULES=FILE and TESTS=FILE
+# choose less; SURVIVORS=1 skips the mutants that were caught before.
+.PHONY: mutants
+mutants: $(VENV)/.dev
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable ".[mutants]"
+	$(COMPILE)
+	$(BIN)/python -m tests.mutants $(MODULES) --tests $(TESTS) $(if $(SURVIVORS),--survivors)
+
 bench: programs $(VENV)/.dev
 	$(BIN)/python -m bench
 
