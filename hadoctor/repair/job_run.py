@@ -115,7 +115,9 @@ class JobRun:
                     result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
                 elif result.status is Status.WAITING:
                     result = session.decide(why if failed or not why else None)
-                    why = why if result.status is Status.UNDONE else result.why
+                    # The node has its own reason if it could not obey, or has rolled back already.
+                    if not why or result.status is not Status.UNDONE:
+                        why = result.why
         return JobResult(
             self._job, result.entry, result.status, why, (), result.backup, interrupted
         )
