@@ -243,7 +243,8 @@ class _StopJudge:
         doubts = [why for change in changes for why in change.doubts]
         if isinstance(self.quorum, Unknown):
             question = f"whether quorum holds: {self.quorum.why}"
-            (unchecked if self.ignores_quorum else doubts).insert(0, question)
+            matters = not self.ignores_quorum or any(self._harm_without_quorum())
+            (doubts if matters else unchecked).insert(0, question)
         doubts += self.takeover.lost_servers()
         doubts += (why for name in self.leaving for why in self._busy_mounts(name))
         stopping = {change.resource for change in changes}
@@ -282,10 +283,22 @@ class _StopJudge:
             yield "no other node is online"
         elif isinstance(self.quorum, RemainingQuorum) and not self.keeps_running:
             yield f"{listed(self.staying)} would lose quorum ({self.quorum.votes})"
+        elif isinstance(self.quorum, RemainingQuorum) and not self.quorum.quorate:
+            yield from self._harm_without_quorum()
         for name in sorted(self.handover.fenced):
             yield f"the cluster would fence {name}"
         if not self.handover.settles:
             yield "the scheduler finds no way to finish the moves"
+
+    def _harm_without_quorum(self) -> Iterator[str]:
+        """Yields what a loss of quorum does even with no-quorum-policy=ignore."""
+        if not self.state.quorate:
+            return
+        for name in self.staying:
+            if self._has_sbd_without_disk(name):
+                yield f"the watchdog would reset {name} without quorum: its SBD has no usable disk"
+            if self._has_dlm_resource(name) or self._has_dlm_unit(name):
+                yield f"DLM on {name} would grant no locks without quorum"
 
     def _node_objections(self, name: str) -> Iterator[str]:
         """Yields what would make a node hang, reset itself or get fenced."""
@@ -296,32 +309,48 @@ class _StopJudge:
         if name in self.leaving:
             yield from self._stop_failures(node)
             return
-        stack, disks, drbd = node.fact(Stack), node.fact(SbdDisks), node.fact(Drbd)
-        uses_sbd = stack.sbd if stack else boolean(self._property("have-watchdog"))
-        has_disk = disks.has_usable_majority if disks else self._has_sbd_device()
         # With two_node, sbd does not trust quorum, and needs its disks once the other node is gone.
-        if uses_sbd and not has_disk and self.votes and "2Node" in self.votes.flags:
+        if self._has_sbd_without_disk(name) and self._is_two_node():
             yield f"the watchdog would reset {name} once it is alone: its SBD has no usable disk"
+        drbd = node.fact(Drbd)
         for resource in drbd.resources if drbd else ():
             peers = (peer for peer in resource.peers if peer.name in self.staying)
             copies = (resource.disks, *(peer.disks for peer in peers))
             if resource.role == "Primary" and not any({*disks} == {"UpToDate"} for disks in copies):
                 yield f"DRBD resource '{resource.name}' would have no up-to-date disk left"
 
-    def _has_sbd_device(self) -> bool:
-        return any(device.is_sbd for device in FencingPredictor(self.pacemaker, ()).devices)
+    def _is_two_node(self) -> bool:
+        if self.votes:
+            return "2Node" in self.votes.flags
+        conf = self.cluster.facts.get(Corosync)
+        return isinstance(conf, Corosync) and conf.votes.two_node_in_force
+
+    def _has_sbd_without_disk(self, name: str) -> bool:
+        node = self.takeover.node(name)
+        stack, disks = node.fact(Stack), node.fact(SbdDisks)
+        if not (stack.sbd if stack else boolean(self._property("have-watchdog"))):
+            return False
+        if disks:
+            return not disks.has_usable_majority
+        return not any(device.is_sbd for device in FencingPredictor(self.pacemaker, ()).devices)
+
+    def _has_dlm_resource(self, name: str) -> bool:
+        active = (resource for resource in self.state.resources if name in resource.nodes)
+        return any(resource.agent.endswith(("controld", ":dlm")) for resource in active)
+
+    def _has_dlm_unit(self, name: str) -> bool:
+        unit = unit_of(self.takeover.node(name).facts.get(Services), "dlm")
+        return unit is not None and unit.active == "active"
 
     def _stop_failures(self, node: ExaminedNode) -> Iterator[str]:
-        active = [resource for resource in self.state.resources if node.name in resource.nodes]
-        readiness, dlm = node.fact(Readiness), unit_of(node.facts.get(Services), "dlm")
+        readiness = node.fact(Readiness)
         for id_, needs in readiness.needs.items() if readiness else ():
             if node.name in self.handover.before.get(id_, ActiveNodes()).nodes:
                 for need in needs:
                     # systemd can stop a unit that it cannot start, but an OCF agent is needed for both.
                     if need.kind is NeedKind.AGENT and need.problem and need.name.startswith("/"):
                         yield f"the stop of '{id_}' would fail on {node.name}: {need.description}"
-        is_managed = any(resource.agent.endswith(("controld", ":dlm")) for resource in active)
-        if dlm and dlm.active == "active" and not is_managed:
+        if self._has_dlm_unit(node.name) and not self._has_dlm_resource(node.name):
             yield f"DLM runs on {node.name} outside Pacemaker: stop it first, or the node is fenced"
 
     def _busy_mounts(self, name: str) -> Iterator[str]:

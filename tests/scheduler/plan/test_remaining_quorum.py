@@ -7,7 +7,7 @@ import pytest
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.scheduler.plan.stop import corosync_members, quorum_after_stop, with_stopped_offline
-from tests.scheduler.plan.votes import cluster, conf, device, running
+from tests.scheduler.plan.votes import cluster, conf, device, running, table
 
 HOLDS, LOST, UNKNOWN = "holds", "is lost", "cannot tell"
 TWO_NODE, TIE_BREAKER, WAIT = "two_node: 1", "auto_tie_breaker: 1", "wait_for_all: 1"
@@ -24,10 +24,6 @@ def answer(*arguments, **options):
     if isinstance(quorum, Unknown):
         return UNKNOWN
     return {True: HOLDS, False: LOST}[quorum.quorate]
-
-
-def table(rows):
-    return pytest.mark.parametrize("row", rows.values(), ids=list(rows))
 
 
 @table(

@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.running import QuorumState, Voter
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULT
+
+
+def table(rows):
+    """Runs a test for each named row."""
+    return pytest.mark.parametrize("row", rows.values(), ids=list(rows))
 
 
 def read(text, target=DEFAULT):

@@ -1,0 +1,370 @@
+"""How quorum, SBD and DLM decide the answer of `plan --stop`. The scheduler's prediction is given."""
+
+from __future__ import annotations
+
+import pytest
+
+from hadoctor.collect.inputs.pacemaker import from_crm
+from hadoctor.diagnosis import stop
+from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan, plan_stop
+from hadoctor.diagnosis.takeover import ExaminedNode, ResourceChange
+from hadoctor.facts import Facts
+from hadoctor.facts.node.applications import Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.cluster import ResourceState
+from hadoctor.facts.node.fencing import SbdDisk, SbdDisks
+from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
+from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.shell import Shell
+from hadoctor.scheduler.moves import ActiveNodes, DownResource
+from hadoctor.scheduler.plan import PlanOutcome
+from hadoctor.scheduler.plan.stop import Handover
+from hadoctor.scheduler.preview import Situation
+from hadoctor.source import Source
+from hadoctor.target import DEFAULTS
+from tests.scheduler.plan.votes import cluster, conf, device, running, table
+
+YES, MOVES, UNKNOWN, NO = StopAnswer
+IDLE = Handover({}, {}, {}, (), frozenset(), frozenset(), frozenset(), True, (), (), ())
+FENCED = "primitive fence stonith:fence_virsh params ip=192.0.2.9\nproperty stonith-enabled=true\n"
+IGNORE = "property no-quorum-policy=ignore\n"
+WATCHDOG = "property have-watchdog=true\n"
+SBD_DEVICE = "primitive sbd stonith:fence_sbd\n"
+TWO_NODE = conf(2, "two_node: 1")
+RUNNING_TWO_NODE = running([1, 1], 2, 1, "2Node", "WaitForAll")
+
+
+def configuration(text):
+    """Joins the properties, as crmsh reads only one statement for each set."""
+    lines = text.splitlines()
+    properties = [line.removeprefix("property ") for line in lines if line.startswith("property ")]
+    others = [line for line in lines if not line.startswith("property ")]
+    joined = "\n".join([*others, f"property {' '.join(properties)}", ""])
+    return from_crm(Source("cib.crm", joined.encode()), DEFAULTS)[1]
+
+
+def facts_of(known):
+    return Facts({type(fact): fact for fact in known})
+
+
+@pytest.fixture
+def ask(monkeypatch):
+    """`on` has the facts of examined nodes. `ask.quorate` is what the scheduler was told last."""
+
+    def run(state, nodes, *known, crm="", on=None, live=False, handover=IDLE, in_corosync=""):
+        def predict(*_, quorate):
+            run.quorate = quorate
+            return handover
+
+        monkeypatch.setattr(stop, "predict_handover", predict)
+        pacemaker = configuration(FENCED + crm)
+        states = "".join(
+            f'<node_state uname="{name}" in_ccm="true" crmd="offline"/>'
+            for name in in_corosync.split()
+        )
+        situation = Situation(pacemaker, f"<cib><status>{states}</status></cib>".encode())
+        examined = {name: ExaminedNode(name, facts_of(own)) for name, own in (on or {}).items()}
+        facts = facts_of([state, *known])
+        whole = ExaminedCluster(situation, state, facts, examined, Shell.CRM, live, ("--all",))
+        return plan_stop(None, whole, nodes.split())
+
+    return run
+
+
+@table(
+    {
+        "a majority stays": (YES, True, cluster(3), "n1"),
+        "a minority stays": (NO, False, cluster(3), "n1 n2"),
+        "another node is offline": (NO, False, cluster(3, "n3"), "n1"),
+        "nobody stays": (NO, False, cluster(2), "n1 n2"),
+        "two_node": (YES, True, cluster(2), "n1", TWO_NODE),
+        "no two_node": (NO, False, cluster(2), "n1", conf(2)),
+        "two_node is unknown": (UNKNOWN, None, cluster(2), "n1"),
+        "the device is unseen": (UNKNOWN, None, cluster(2), "n1", conf(2, device("ffsplit"))),
+        "the device votes": (YES, True, cluster(2), "n1", running([1, 1], 3, 2, device_votes=1)),
+        "exactly the votes needed": (YES, True, cluster(3), "n1", running([1, 1, 1], 3, 2)),
+        "one vote too few": (NO, False, cluster(4), "n1 n2", running([1] * 4, 4, 3)),
+    }
+)
+def test_quorum_decides(ask, row):
+    answer, quorate, *question = row
+    plan = ask(*question)
+    assert (plan.answer, plan.quorum and plan.quorum.quorate) == (answer, quorate)
+    assert plan.can_fence is quorate
+    assert bool(plan.stop_commands) == (answer is YES)
+    assert ask.quorate is (quorate is not False)
+
+
+@pytest.mark.parametrize(("in_corosync", "answer"), [("n3", YES), ("", NO)])
+def test_a_node_with_only_corosync_votes(ask, in_corosync, answer):
+    assert ask(cluster(3, "n3"), "n1", in_corosync=in_corosync).answer is answer
+
+
+def test_votes_are_not_enough_if_no_pacemaker_stays(ask):
+    plan = ask(cluster(3, "n2 n3"), "n1", in_corosync="n2 n3")
+    assert (plan.quorum.quorate, plan.answer, plan.can_fence) == (True, NO, False)
+
+
+@pytest.mark.parametrize(
+    ("policy", "answer"),
+    [("ignore", YES), ("stop", NO), ("freeze", NO), ("demote", NO), ("suicide", NO)],
+)
+def test_only_ignore_allows_a_loss_of_quorum(ask, policy, answer):
+    plan = ask(cluster(3), "n1 n2", crm=f"property no-quorum-policy={policy}\n")
+    assert (plan.answer, plan.quorum.quorate, ask.quorate) == (answer, False, answer is YES)
+
+
+def test_ignore_needs_a_node_that_stays(ask):
+    assert ask(cluster(2), "n1 n2", crm=IGNORE).answer is NO
+
+
+def test_with_ignore_an_unknown_quorum_is_only_mentioned(ask):
+    plan = ask(cluster(2), "n1", crm=IGNORE)
+    assert (plan.answer, plan.quorum, plan.can_fence) == (YES, None, True)
+    assert "whether quorum holds" in plan.unchecked[0]
+
+
+@pytest.mark.parametrize(
+    ("known", "answer"), [([running([1, 1, 1], 3, 2)], YES), ([conf(3)], UNKNOWN)]
+)
+def test_a_live_cluster_needs_the_votes_of_the_running_corosync(ask, known, answer):
+    assert ask(cluster(3), "n1", *known, live=True).answer is answer
+
+
+@table(
+    {
+        "counted by nodes": (True, cluster(3), "n1"),
+        "counted by corosync.conf": (False, cluster(3), "n1", conf(3)),
+        "counted by corosync": (False, cluster(3), "n1", running([1, 1, 1], 3, 2)),
+        "not counted": (False, cluster(2), "n1"),
+    }
+)
+def test_one_vote_each_is_named_as_an_assumption(ask, row):
+    assert ("one vote" in str(ask(*row[1:]).assumed)) is row[0]
+
+
+@pytest.mark.parametrize(
+    ("flags", "nodes", "warns"),
+    [(["WaitForAll"], "n2 n3", True), (["WaitForAll"], "n3", False), ([], "n2 n3", False)],
+    ids=["it is alone", "it is not alone", "no wait_for_all"],
+)
+def test_the_last_node_must_not_restart_with_wait_for_all(ask, flags, nodes, warns):
+    plan = ask(cluster(3), nodes, running([3, 1, 1], 5, 3, *flags))
+    assert ("do not restart n1" in str(plan.notes)) is warns
+
+
+def with_node(state, name, **changes):
+    nodes = (node._replace(**changes) if node.name == name else node for node in state.nodes)
+    return state._replace(nodes=tuple(nodes))
+
+
+FIVE = cluster(5)
+
+
+@table(
+    {
+        "idle": (YES, FIVE),
+        "a node is unclean": (NO, with_node(FIVE, "n5", unclean=True)),
+        "a node joins": (UNKNOWN, with_node(FIVE, "n5", pending=True)),
+        "a node leaves": (UNKNOWN, with_node(FIVE, "n5", leaving=True)),
+        "a node has left": (YES, with_node(FIVE, "n5", leaving=True, online=False)),
+        "no controller": (UNKNOWN, FIVE._replace(dc="")),
+        "it starts": (UNKNOWN, FIVE._replace(starting=True)),
+        "it is at work": (UNKNOWN, FIVE._replace(at_work=True)),
+        "it has changed": (UNKNOWN, FIVE._replace(changed=True)),
+        "an operation runs": (UNKNOWN, FIVE._replace(pending=("web",))),
+        "no quorum": (UNKNOWN, FIVE._replace(quorate=False)),
+    }
+)
+def test_the_status_must_be_settled(ask, row):
+    assert ask(row[1], "n1").answer is row[0]
+
+
+@table(
+    {
+        "it agrees": (YES, FIVE, [FIVE]),
+        "it is busy": (UNKNOWN, FIVE, [FIVE._replace(at_work=True)]),
+        "it is in another partition": (UNKNOWN, cluster(5, "n5"), [cluster(5, "n1 n2 n3 n4")]),
+        "it is stopped": (YES, cluster(5, "n5"), []),
+    }
+)
+def test_the_view_of_another_node(ask, row):
+    assert ask(row[1], "n1", on={"n5": row[2]}).answer is row[0]
+
+
+@table(
+    {
+        "a node is fenced": IDLE._replace(fenced=frozenset({"n1"})),
+        "it never settles": IDLE._replace(settles=False),
+        "a resource is down": IDLE._replace(down=(DownResource("web", "it is banned"),)),
+    }
+)
+@pytest.mark.parametrize("size", [3, 2], ids=["quorum holds", "quorum is unknown"])
+def test_a_harm_is_a_no(ask, row, size):
+    assert ask(cluster(size), "n1", handover=row).answer is NO
+
+
+@pytest.mark.parametrize(("banned", "answer"), [("n2", NO), ("n1", YES)])
+def test_the_remaining_nodes_must_stay_fenceable(ask, banned, answer):
+    crm = f"location nowhere fence -inf: {banned}\nlocation nor-here fence -inf: n3\n"
+    plan = ask(cluster(3), "n1", crm=crm)
+    assert plan.answer is answer
+
+
+SBD, NO_SBD = Stack((Process("sbd", 9),)), Stack()
+
+
+def disks(usable, broken=0):
+    troubles = [""] * usable + ["cannot be read"] * broken
+    return SbdDisks(tuple(SbdDisk(f"/dev/sd{n}", why) for n, why in enumerate(troubles)))
+
+
+@table(
+    {
+        "no SBD": (YES, "", []),
+        "diskless by the CIB": (NO, WATCHDOG, []),
+        "have-watchdog is false": (YES, "property have-watchdog=false\n", []),
+        "a disk by the CIB": (YES, WATCHDOG + SBD_DEVICE, []),
+        "diskless on the node": (NO, "", [SBD, disks(0)]),
+        "the daemon does not run": (YES, WATCHDOG, [NO_SBD]),
+        "one disk": (YES, "", [SBD, disks(1)]),
+        "a broken disk": (NO, SBD_DEVICE, [SBD, disks(0, 1)]),
+        "two of three disks": (YES, "", [SBD, disks(2, 1)]),
+        "one of two disks": (NO, "", [SBD, disks(1, 1)]),
+    }
+)
+@pytest.mark.parametrize(
+    ("votes", "policy"),
+    [(RUNNING_TWO_NODE, ""), (TWO_NODE, ""), (conf(2), IGNORE)],
+    ids=["two_node runs", "two_node in the file", "quorum is ignored"],
+)
+def test_sbd_needs_a_disk_on_the_last_node(ask, row, votes, policy):
+    answer, crm, known = row
+    plan = ask(cluster(2), "n1", votes, crm=crm + policy, on={"n2": known})
+    assert plan.answer is answer
+    assert ("the watchdog would reset n2" in str(plan.objections)) == (answer is NO)
+
+
+@table(
+    {
+        "three nodes": (cluster(3), "n1"),
+        "three nodes, by corosync.conf": (cluster(3), "n1", conf(3)),
+        "a quorum device": (cluster(2), "n1", running([1, 1], 3, 2, device_votes=1)),
+        "the tie breaker": (cluster(2), "n2", conf(2, "two_node: 1", "auto_tie_breaker: 1")),
+        "two_node is only in the file": (cluster(2), "n2", running([2, 1], 3, 2), TWO_NODE),
+    }
+)
+@pytest.mark.parametrize("policy", ["", IGNORE], ids=["stop", "ignore"])
+def test_diskless_sbd_is_content_with_real_quorum(ask, row, policy):
+    assert ask(*row, crm=WATCHDOG + policy).answer is YES
+
+
+def test_the_disks_of_the_leaving_node_do_not_matter(ask):
+    on = {"n1": [SBD, disks(0, 1)], "n2": [SBD, disks(1)]}
+    assert ask(cluster(2), "n1", RUNNING_TWO_NODE, on=on).answer is YES
+
+
+def test_diskless_sbd_makes_an_ignored_unknown_quorum_matter(ask):
+    assert ask(cluster(2), "n1", crm=WATCHDOG + IGNORE).answer is UNKNOWN
+
+
+def test_a_stop_cannot_take_away_a_quorum_that_is_missing(ask):
+    state = cluster(5, "n3 n4 n5", quorate=False)._replace(no_quorum_policy="ignore")
+    assert ask(state, "n2", crm=WATCHDOG + IGNORE).answer is YES
+
+
+def dlm_unit(active="active"):
+    return Services((Service("dlm", active=active),))
+
+
+def with_resource(state, agent, node):
+    return state._replace(resources=(ResourceState("locks", agent, "Started", (node,)),))
+
+
+CONTROLD = "ocf:pacemaker:controld"
+
+
+@table(
+    {
+        "outside Pacemaker": (NO, cluster(3), {"n1": [dlm_unit()]}),
+        "stopped": (YES, cluster(3), {"n1": [dlm_unit("inactive")]}),
+        "only on a node that stays": (YES, cluster(3), {"n2": [dlm_unit()]}),
+        "as controld": (YES, with_resource(cluster(3), CONTROLD, "n1"), {"n1": [dlm_unit()]}),
+        "as a unit": (YES, with_resource(cluster(3), "systemd:dlm", "n1"), {"n1": [dlm_unit()]}),
+        "managed elsewhere": (NO, with_resource(cluster(3), CONTROLD, "n2"), {"n1": [dlm_unit()]}),
+        "beside another resource": (
+            NO,
+            with_resource(cluster(3), "systemd:nginx", "n1"),
+            {"n1": [dlm_unit()]},
+        ),
+    }
+)
+def test_dlm_must_stop_before_corosync(ask, row):
+    assert ask(row[1], "n1", on=row[2]).answer is row[0]
+
+
+@table(
+    {
+        "quorum is lost": (NO, conf(2)),
+        "quorum holds": (YES, TWO_NODE),
+        "quorum is unknown": (UNKNOWN,),
+    }
+)
+@pytest.mark.parametrize("managed", [True, False], ids=["a resource", "a unit"])
+def test_dlm_does_not_ignore_quorum(ask, row, managed):
+    state = with_resource(cluster(2), CONTROLD, "n2") if managed else cluster(2)
+    on = {} if managed else {"n2": [dlm_unit()]}
+    assert ask(state, "n1", *row[1:], crm=IGNORE, on=on).answer is row[0]
+
+
+@table(
+    {
+        "its own disk is good": (YES, "Primary", "UpToDate", "n1", "UpToDate"),
+        "the good disk leaves": (NO, "Primary", "Diskless", "n1", "UpToDate"),
+        "the good disk stays": (YES, "Primary", "Diskless", "n3", "UpToDate"),
+        "only an old disk stays": (NO, "Primary", "Diskless", "n3", "Outdated"),
+        "it is not in use": (YES, "Secondary", "Diskless", "n1", "UpToDate"),
+    }
+)
+def test_drbd_needs_a_good_disk(ask, row):
+    answer, role, own, peer, theirs = row
+    peers = (DrbdPeer(name=peer, connection="Connected", disks=(theirs,)),)
+    drbd = Drbd((DrbdResource(name="r0", role=role, disks=(own,), peers=peers),))
+    assert ask(cluster(3), "n1", on={"n2": [drbd]}).answer is answer
+
+
+@table(
+    {
+        "the target was not asked": (True, "n2", CopyState.UNKNOWN),
+        "the target has answered": (False, "n2", CopyState.FOLLOWS),
+        "another replica was not asked": (False, "n3", CopyState.UNKNOWN),
+    }
+)
+def test_the_reason_for_not_asking_a_replica_is_shown(ask, row):
+    shown, node, state = row
+    handover = IDLE._replace(
+        before={"db": ActiveNodes(("n1", "n2", "n3"), ("n1",))},
+        after={"db": ActiveNodes(("n2", "n3"), ("n2",))},
+    )
+    reports = ReplicaReports((ReplicaReport("db", node, state, "a rule chooses the password"),))
+    crm = "primitive db mysql\nclone dbs db meta promotable=true\n"
+    plan = ask(cluster(3), "n1", reports, crm=crm, handover=handover)
+    assert plan.answer is MOVES
+    assert ("a rule chooses" in str(plan.unchecked)) is shown
+
+
+CONTINUES, MOVE = ResourceChange("a", "continue"), ResourceChange("b", "move")
+
+
+@table(
+    {
+        "nothing": (YES, PlanOutcome.HARMLESS, {}),
+        "a clone continues": (YES, PlanOutcome.HARMLESS, {"changes": (CONTINUES,)}),
+        "a move": (MOVES, PlanOutcome.DISRUPTIVE, {"changes": (CONTINUES, MOVE)}),
+        "a doubt": (UNKNOWN, PlanOutcome.INCOMPLETE, {"changes": (MOVE,), "unknown": ("why",)}),
+        "an objection": (NO, PlanOutcome.DISRUPTIVE, {"objections": ("why",)}),
+        "both": (NO, PlanOutcome.DISRUPTIVE, {"objections": ("why",), "unknown": ("why",)}),
+    }
+)
+def test_the_worst_reason_decides(row):
+    plan = StopPlan(("n1",), False, **row[2])
+    assert (plan.answer, plan.outcome) == row[:2]
