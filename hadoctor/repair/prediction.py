@@ -20,7 +20,7 @@ from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.facts.node.running import QuorumState, running_configuration
 from hadoctor.model.address import parse
-from hadoctor.model.corosync import Corosync, count_votes
+from hadoctor.model.corosync import Corosync, Crypto, count_votes
 from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes, intact_links
 from hadoctor.phrase import listed
@@ -110,6 +110,7 @@ class QuorumModel:
         self.files: dict[tuple[str, str], object] = {}
         """By node and path: the files that will have changed."""
         self._loaded: dict[str, Corosync] = {}  # the file that each node starts with
+        self._crypto: dict[str, Crypto] = {}  # of the nodes that have started or reloaded
         self._votes = {
             name: _vote_count(node.quorum)
             for name, node in polled.nodes.items()
@@ -252,6 +253,7 @@ class QuorumModel:
             count_votes(conf).needed if votes.uses_votequorum else 0,
             len(conf.nodes) if votes.wait_for_all and started else 0,
         )
+        self._crypto[name] = conf.crypto
         if started:
             self._loaded[name] = conf
 
@@ -264,7 +266,8 @@ class QuorumModel:
             if not were_together and self.before[name].quorate and self._runs_with(name, new):
                 return False
             old = self._running_conf(other, new)
-        if old is None:
+        # A reload changes the cipher on all members at once, but a restart only on one.
+        if old is None or new.crypto != self._crypto.get(other, old.crypto):
             return False
         for edit in find_changes(old, new):
             affects_either = edit.key == NODE_PATH and edit.node in (name, other)
