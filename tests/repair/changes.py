@@ -1,0 +1,87 @@
+"""Short ways to write the changes that the gate judges. Digits stand for nodes, as in `fake_cluster`."""
+
+from __future__ import annotations
+
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Execute,
+    InMaintenance,
+    Install,
+    NewKey,
+    OnStandby,
+    PeerCopy,
+    Rollout,
+    Start,
+    TextEdit,
+    WhileStopped,
+    tasks_of,
+)
+from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from tests.repair.fake_cluster import conf, names
+
+STACK = (COROSYNC, PACEMAKER)
+RUN_ID = "20260101T000000Z-all-00ff"
+_THREE_NODES = conf()
+
+
+def rollout(*actions, nodes="123") -> Rollout:
+    return Rollout(names(nodes), actions, Disruption.RESTART)
+
+
+def tasks(*actions):
+    return tasks_of(rollout(*actions))
+
+
+def restart(nodes: str, *inner, units=STACK) -> WhileStopped:
+    return WhileStopped(names(nodes), units, inner)
+
+
+def restart_corosync(nodes: str, *inner) -> WhileStopped:
+    return restart(nodes, *inner, units=(COROSYNC,))
+
+
+def start(nodes: str, units=STACK) -> Start:
+    return Start(names(nodes), units)
+
+
+def standby(node: str, *inner) -> OnStandby:
+    return OnStandby(f"n{node}", inner)
+
+
+def maintenance(*inner) -> InMaintenance:
+    return InMaintenance(inner)
+
+
+def edit(nodes: str, after: bytes, before: bytes | None = _THREE_NODES) -> Install:
+    return Install(names(nodes), CONF, TextEdit(before, after))
+
+
+def copy(nodes: str, sources: str, path=AUTHKEY) -> Install:
+    return Install(names(nodes), path, PeerCopy(names(sources)))
+
+
+def new_key(nodes: str) -> Install:
+    return Install(names(nodes), AUTHKEY, NewKey(f"n{nodes[0]}"))
+
+
+def execute(nodes: str, do: str, undo: str = "") -> Execute:
+    return Execute(names(nodes), tuple(do.split()), tuple(undo.split()))
+
+
+def repair(*commands, cures: str = "PCM001") -> Repair:
+    return Repair("a repair", (CuredSymptom(cures, ""),), tuple(map(Run, commands)))
+
+
+def patch(*changes: str) -> tuple[str, ...]:
+    return ("cibadmin", "--patch", "--xml-text", f"<diff>{''.join(changes)}</diff>")
+
+
+def create(section: str, xml: str) -> str:
+    return f'<change operation="create" path="/cib/configuration/{section}">{xml}</change>'
+
+
+def delete(path: str) -> str:
+    return f'<change operation="delete" path="/cib/configuration/{path}"/>'

@@ -1,0 +1,46 @@
+"""A clock for code that waits, so that tests do not have to."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from hadoctor.collect.probe import outage
+from hadoctor.repair import drill, health, status
+
+SHORTEST_SLEEP = 5.0
+"""With longer pauses, a wait of minutes needs few polls."""
+
+
+class Clock:
+    START = 1000.0
+
+    def __init__(self) -> None:
+        self.elapsed = 0.0
+        self._events: list[tuple[float, Callable[[], object]]] = []
+
+    def after(self, seconds: float, event: Callable[[], object]) -> None:
+        self._events.append((self.elapsed + seconds, event))
+
+    def monotonic(self) -> float:
+        return self.START + self.elapsed
+
+    def sleep(self, seconds: float) -> None:
+        if seconds:
+            self.elapsed += max(seconds, SHORTEST_SLEEP)
+        for entry in [entry for entry in self._events if entry[0] <= self.elapsed]:
+            self._events.remove(entry)
+            entry[1]()
+
+
+@pytest.fixture(name="clock", autouse=True)
+def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
+    """A module that imports this never sleeps. It also polls without threads, which take most of the time."""
+    fake = Clock()
+    for module in (status, health, drill, outage):
+        monkeypatch.setattr(module, "time", fake)
+    monkeypatch.setattr(
+        status, "in_parallel", lambda ask, names: {name: ask(name) for name in names}
+    )
+    return fake
