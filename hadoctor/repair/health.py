@@ -325,7 +325,10 @@ def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: R
             return f"still found: {finding}"
     # A rule that could not run proves nothing.
     unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
+    crashed = {broken.code: broken.error for broken in after.broken}
     for symptom in cures:
+        if symptom.code in crashed:
+            return f"{symptom.code} could not be checked afterwards: {crashed[symptom.code]}"
         if symptom.code in unchecked and symptom.code not in after.checked:
             return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
     return next(iter(added_errors(before, after)), "")

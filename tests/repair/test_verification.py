@@ -1,79 +1,118 @@
-"""A repair has helped if its finding disappears and does not come back."""
+"""A repair has helped if its finding disappears and does not come back, and no error is new."""
 
 from __future__ import annotations
 
-import pytest
+from itertools import chain, repeat
 
-from hadoctor.engine import Report
-from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
-from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import status as module
+from hadoctor.engine import Broken, Change, Report, Skipped, Upgrade
+from hadoctor.finding import Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair.health import why_unresolved
-from hadoctor.repair.step import CuredSymptom, Repair
+from hadoctor.repair.step import CuredSymptom
 from hadoctor.source import Source
+from hadoctor.target import DEFAULTS
+from hadoctor.thing import file
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import assert_reason, table
 
-OPEN = "everybody may read the key"
-REPAIR = Repair("close it", (CuredSymptom("SEC003", OPEN),), (), settle=0.0)
-
-
-TWICE = REPAIR._replace(cures=REPAIR.cures * 2)
-
-
-def proof(repair: Repair, before: Report, *how) -> str:
-    diagnose, *reacting = how
-    return why_unresolved(repair.cures, before, diagnose, repair.settle, *reacting)
+AT = Source("x", b"x").whole
+CURE = CuredSymptom("SEC003", "everybody may read the key", (file("/a"),))
 
 
-def report(*found: tuple[str, str]) -> Report:
-    at = Source("x", b"x").whole
-    reported = tuple(
-        Reported(code, code, Severity.ERROR, Finding(message, at)) for code, message in found
-    )
-    empty = run([], select_rules((), ()))
-    return empty._replace(findings=reported, checked=frozenset({"SEC003"}))
+def found(code="SEC003", path="/a", message=CURE.message, severity=Severity.ERROR) -> Reported:
+    return Reported(code, code, severity, Finding(message, AT, about=(file(path),)))
 
 
-FAULTY, WELL = report(("SEC003", OPEN)), report()
-OTHER = report(("RUN002", "no quorum"))
+def report(*findings: Reported) -> Report:
+    return Report("", DEFAULTS, (), findings, (), (), 0, 0, (), frozenset({"SEC003"}))
 
 
-@pytest.mark.parametrize(
-    ("looks", "settle", "why"),
-    [
-        ([WELL, WELL], 0.0, ""),
-        ([FAULTY], 0.0, "still found: SEC003"),
-        ([WELL, FAULTY], 0.0, "still found: SEC003"),
-        ([FAULTY, WELL, FAULTY, WELL, WELL], 60.0, ""),
-        ([OTHER], 0.0, "new error: RUN002"),
-        ([WELL._replace(checked=frozenset())] * 2, 0.0, ""),
-    ],
-)
-def test_proof(
-    looks: list[Report], settle: float, why: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(module, "PAUSE", 0.0)
+OPEN = found()
+FAULTY, WELL = report(OPEN), report()
+UNCHECKED = WELL._replace(checked=frozenset())
+SKIPPED = Skipped("SEC003", "", "the key cannot be read", "n1")
+CRASH = Broken("SEC003", "", "KeyError", "n1")
+STILL = "still found: SEC003"
+
+
+@table("before, cures, after, expected", {
+    "the finding is gone": (FAULTY, [CURE], WELL, ""),
+    "it is still there": (FAULTY, [CURE], FAULTY, STILL),
+    "it is there in other words": (FAULTY, [CURE], report(found(message="other")), STILL),
+    "it is only a warning now": (FAULTY, [CURE], report(found(severity=Severity.WARNING)), STILL),
+    "it was not in the earlier report": (WELL, [CURE], FAULTY, STILL),
+    "the same rule about another file remains":
+        (report(OPEN, found(path="/b")), [CURE], report(found(path="/b")), ""),
+    "one of two equal findings was to go, and has": (report(OPEN, OPEN), [CURE], FAULTY, ""),
+    "one of two was to go, but both remain": (report(OPEN, OPEN), [CURE], report(OPEN, OPEN), STILL),
+    "both were to go, and have": (report(OPEN, OPEN), [CURE, CURE], WELL, ""),
+    "both were to go, but one remains": (report(OPEN, OPEN), [CURE, CURE], FAULTY, STILL),
+    "a new error": (FAULTY, [CURE], report(found("RUN002")), "new error: RUN002"),
+    "a new warning": (FAULTY, [CURE], report(found("RUN002", severity=Severity.WARNING)), ""),
+    "an old error": (report(OPEN, found("RUN002")), [CURE], report(found("RUN002")), ""),
+    "the rule was skipped":
+        (FAULTY, [CURE], UNCHECKED._replace(skipped=(SKIPPED,)),
+         "SEC003 could not be checked afterwards: the key cannot be read"),
+    "it was skipped for one input only": (FAULTY, [CURE], WELL._replace(skipped=(SKIPPED,)), ""),
+    "it has skipped one place only":
+        (FAULTY, [CURE], UNCHECKED._replace(skipped=(SKIPPED._replace(at=AT),)), ""),
+    "another rule was skipped":
+        (FAULTY, [CURE], UNCHECKED._replace(skipped=(SKIPPED._replace(code="RUN002"),)), ""),
+    "the rule no longer applies": (FAULTY, [CURE], UNCHECKED, ""),
+    "the rule has crashed":
+        (FAULTY, [CURE], WELL._replace(broken=(CRASH,)), "SEC003 could not be checked afterwards: KeyError"),
+    "another rule has crashed": (FAULTY, [CURE], WELL._replace(broken=(CRASH._replace(code="RUN002"),)), ""),
+})  # fmt: skip
+def test_the_reports_before_and_after(before, cures, after, expected):
+    assert_reason(why_unresolved(cures, before, lambda: after, 0.0), expected)
+
+
+@table("looks, limit, expected", {
+    "well twice": ([WELL, WELL], 0.0, ""),
+    "no time to get well": ([FAULTY], 0.0, STILL),
+    "the fault comes back at once": ([WELL, FAULTY], 0.0, STILL),
+    "well twice in a row, in the end": ([FAULTY, WELL, FAULTY, WELL, WELL], 60.0, ""),
+})  # fmt: skip
+def test_all_must_be_well_twice_in_a_row(looks, limit, expected):
     answers = iter(looks)
-    found = proof(REPAIR._replace(settle=settle), FAULTY, lambda: next(answers))
-    assert found.startswith(why) if why else not found
+    assert_reason(why_unresolved([CURE], FAULTY, lambda: next(answers), limit), expected)
     assert next(answers, None) is None
 
 
-def test_what_the_cluster_does_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "PAUSE", 0.0)
-    work = iter([True, True, False, False])
-    started = REPAIR._replace(settle=60.0)
-    assert proof(started, FAULTY, lambda: WELL, lambda: next(work)) == ""
-    assert next(work, None) is None
+@table("reacts_for, looks, expected", {
+    "the reaction brings the fault back": (30, [WELL] * 4 + [FAULTY], STILL),
+    "without a reaction, two looks are enough": (0, [WELL] * 4 + [FAULTY], ""),
+    "the reaction ends well": (30, [WELL], ""),
+    "the reaction outlasts the limit": (9999, [WELL], ""),
+    "the fault comes back right at the limit": (9999, [WELL] * 13 + [FAULTY], STILL),
+})  # fmt: skip
+def test_a_look_does_not_count_while_the_cluster_reacts(reacts_for, looks, expected, clock):
+    answers = chain(looks, repeat(looks[-1]))
+    why = why_unresolved(
+        [CURE], FAULTY, lambda: next(answers), 60.0, lambda: clock.elapsed < reacts_for
+    )
+    assert_reason(why, expected)
 
 
-@pytest.mark.parametrize(
-    ("repair", "left", "why"),
-    [(REPAIR, 1, ""), (REPAIR, 2, "still found"), (TWICE, 0, ""), (TWICE, 1, "still found")],
-)
-def test_another_file_may_have_the_same_message(
-    repair: Repair, left: int, why: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(module, "PAUSE", 0.0)
-    before, after = report(*[("SEC003", OPEN)] * 2), report(*[("SEC003", OPEN)] * left)
-    assert proof(repair, before, lambda: after)[: len("still found")] == why
+FIXABLE = OPEN._replace(finding=OPEN.finding._replace(fix=Fix("close it", (Edit(AT, "y"),))))
+
+
+def before_upgrade(*future: Reported, now: tuple[Reported, ...] = ()) -> Report:
+    changes = tuple(Change(reported, before=True) for reported in future)
+    return report(*now)._replace(upgrade=Upgrade("debian13", changes, (), (), False, 0))
+
+
+@table("before, after, expected", {
+    "the next release accepts the file": (before_upgrade(FIXABLE), before_upgrade(), ""),
+    "the next release still rejects it": (before_upgrade(FIXABLE), before_upgrade(FIXABLE), STILL),
+    "only this release objects": (before_upgrade(FIXABLE), before_upgrade(now=(OPEN,)), ""),
+    "one of two preparations is made":
+        (before_upgrade(FIXABLE, FIXABLE._replace()), before_upgrade(FIXABLE), ""),
+    "another change for the next release remains":
+        (before_upgrade(FIXABLE), before_upgrade(found("RUN002")), ""),
+    "a new error in this release":
+        (before_upgrade(FIXABLE), before_upgrade(now=(found("RUN002"),)), "new error: RUN002"),
+    "an ordinary repair is judged by this release":
+        (before_upgrade(now=(OPEN,)), before_upgrade(now=(OPEN,)), STILL),
+})  # fmt: skip
+def test_a_preparation_for_an_upgrade(before, after, expected):
+    assert_reason(why_unresolved([CURE], before, lambda: after, 0.0), expected)
