@@ -1,98 +1,233 @@
-"""What counts as worse, and what the user has accepted."""
+"""What counts as worse, what the user has accepted, and how long a cluster may take to recover."""
 
 from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.repair.health import (
+    RECOVERY_TIMEOUT,
+    SYNC_TIME,
     Approval,
-    Health,
+    Baseline,
     LiveLoss,
     LossKind,
-    NodeHealth,
-    ResourceHealth,
+    describe_losses,
     losses,
+    read_health,
 )
 from hadoctor.repair.step import Disruption
-from hadoctor.target import DEFAULTS
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.fake_cluster import APP, DATABASE, POWER, QDEVICE, Cluster, corosync_only
+from tests.repair.tables import table
 
-CIB = """<cib validate-with="pacemaker-3.0" epoch="1" admin_epoch="0" num_updates="0"><configuration>
-<crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>
-<resources><primitive id="app" class="ocf" provider="heartbeat" type="Dummy"/>{fencing}</resources>
-<constraints/></configuration><status>
-<tickets><ticket_state id="site" granted="{granted}"/></tickets></status></cib>"""
-DEVICE = """<primitive id="power" class="stonith" type="fence_dummy"><instance_attributes id="p">
-<nvpair id="h" name="pcmk_host_list" value="n1 n2"/></instance_attributes></primitive>"""
-MEMBER = NodeHealth(frozenset({"corosync", "pacemaker"}), 2, True, {(2, 0): True, (2, 1): True})
+CLONE = APP._replace(on="12", clone=True)
+FAILED = ("app", "monitor", "n1")
+UDPU = "transport: udpu"
+STALE = {"db-data-status": "DISCONNECT"}
 
 
-def running(
-    on: str = "n1", *, granted: str = "true", fencing: str = DEVICE, standby: bool = False
-) -> Health:
-    cib = CIB.format(granted=granted, fencing=fencing).encode()
-    nodes = (NodeState("n1", online=True), NodeState("n2", online=True, standby=standby))
-    app = ResourceState(
-        "app", "ocf:heartbeat:Dummy", "Started" if on else "Stopped", (*on.split(),)
-    )
-    cluster = ClusterState("n1", nodes=nodes, resources=(app,))
-    return Health(
-        {"n1": MEMBER}, ResourceHealth(cluster, cib, pacemaker_of(NodeText("cib", cib), DEFAULTS))
-    )
+def lost(before: Cluster, after: Cluster) -> list[LiveLoss]:
+    return list(losses(*(read_health(state.access, state.status) for state in (before, after))))
 
 
-def with_node(**changes: object) -> Health:
-    return running()._replace(nodes={"n1": MEMBER._replace(**changes)})
+def summary(found) -> str:
+    return ", ".join(sorted({f"{loss.kind.name} {loss.subject}".strip() for loss in found}))
 
 
-@pytest.mark.parametrize(
-    ("after", "kinds"),
-    [
-        (running(), set()),
-        (running("n2"), {LossKind.MOVE}),
-        (running(""), {LossKind.OUTAGE}),
-        (running(granted="false"), {LossKind.TICKET}),
-        (running(fencing=""), {LossKind.FENCING}),
-        (running(fencing=DEVICE.replace("n1 n2", "n1")), {LossKind.FENCING}),
-        (running(standby=True), {LossKind.PAUSE}),
-        (with_node(members=1), {LossKind.MEMBER}),
-        (with_node(quorate=False), {LossKind.MEMBER}),
-        (with_node(daemons=frozenset({"corosync"})), {LossKind.MEMBER}),
-        (with_node(links={(2, 0): True, (2, 1): False}), {LossKind.LINK}),
-        (with_node(links={}), {LossKind.LINK}),
-        (with_node(links={}, without_knet=True), set()),
-    ],
-)
-def test_each_way_to_be_worse(after: Health, kinds: set[LossKind]) -> None:
-    assert {loss.kind for loss in losses(running(), after)} == kinds
+def running(*resources) -> Cluster:
+    return Cluster().running(*resources)
 
 
-@pytest.mark.parametrize(
-    "after", [running()._replace(nodes={}), running()._replace(resources=Unknown("no answer"))]
-)
-def test_what_can_no_longer_be_seen_is_lost(after: Health) -> None:
-    assert [loss.kind for loss in losses(running(), after)] == [LossKind.MEMBER]
+def score(value: str) -> Cluster:
+    return running(DATABASE).on("2", attributes={"master-db": value})
 
 
-@pytest.mark.parametrize(
-    "before", [running(""), running(granted="false"), running(fencing=""), with_node(members=1)]
-)
-def test_a_recovery_is_no_loss(before: Health) -> None:
-    assert list(losses(before, running())) == []
+def without_score(permanent: str = "") -> Cluster:
+    """Returns a database whose replica has no transient score, but perhaps a permanent one."""
+    cluster = running(DATABASE)
+    del cluster.nodes["n2"].attributes["master-db"]
+    return cluster.on("2", permanent={"master-db": permanent} if permanent else {})
 
 
-def test_a_failover_covers_any_move_but_only_the_outages_that_were_shown() -> None:
-    move, outage = LiveLoss(LossKind.MOVE, "app", ""), LiveLoss(LossKind.OUTAGE, "app", "")
-    assert not Approval(Disruption.RESTART).covers(move)
-    assert Approval(Disruption.FAILOVER).covers(move)
-    assert not Approval(Disruption.FAILOVER).covers(outage)
-    shown = Approval(Disruption.FAILOVER, frozenset({outage}))
-    assert shown.covers(outage)
-    assert not shown.covers(outage._replace(subject="db"))
+def fencing(hosts: str) -> Cluster:
+    return running(POWER._replace(parameters={"pcmk_host_list": hosts}))
 
 
-def test_resources_that_could_not_be_read_before_are_not_as_before() -> None:
-    before = running()._replace(resources=Unknown("cibadmin timed out"))
-    assert [loss.kind for loss in losses(before, running())] == [LossKind.UNCHECKED]
+def alone(**changes) -> Cluster:
+    return corosync_only("1", down="2", quorum=QDEVICE).on("1", **changes)
+
+
+ALL_MEMBERS = "MEMBER n1, MEMBER n2, MEMBER n3"
+ALL_FENCING = "FENCING n1, FENCING n2, FENCING n3"
+WORSE = {
+    "a node does not answer": (corosync_only(), corosync_only().on("3", reachable=False), "MEMBER n3"),
+    "a daemon is gone": (Cluster().on("2", also="sbd"), Cluster(), "MEMBER n2"),
+    "a split": (corosync_only(), corosync_only("12|3"), ALL_MEMBERS),
+    "quorum is lost with the same members": (alone(), alone(device="NR"), "MEMBER n1"),
+    "a link goes down": (Cluster(links=2), Cluster(links=2).on("1", dead_links=(1,)), "LINK 1"),
+    "a link goes down beside a dead one":
+        (Cluster(links=3).on("1", dead_links=(0,)), Cluster(links=3).on("1", dead_links=(0, 2)), "LINK 2"),
+    "the links cannot be read": (Cluster(), Cluster().on("2", hangs="corosync-cmapctl"), "LINK n2"),
+    "Pacemaker no longer answers": (Cluster(), Cluster().on("123", hangs="crm_mon"), "MEMBER"),
+    "a resource stops": (running(APP), running(APP._replace(on="")), "OUTAGE app"),
+    "a clone stops everywhere": (running(CLONE), running(CLONE._replace(on="")), "OUTAGE app"),
+    "a clone loses an instance": (running(CLONE), running(CLONE._replace(on="1")), "INSTANCE app"),
+    "nothing is promoted": (running(DATABASE), running(DATABASE._replace(promoted="")), "PRIMARY db"),
+    "a replica becomes stale": (running(DATABASE), running(DATABASE).on("2", attributes=STALE), "REPLICA db"),
+    "it is stale under another name in Pacemaker":
+        (running(DATABASE).on("2", uname="b"), running(DATABASE).on("2", uname="b", attributes=STALE),
+         "REPLICA db"),
+    "the agent forbids a promotion": (running(DATABASE), score("-INFINITY"), "REPLICA db"),
+    "the score is just below zero": (score("0"), score("-1"), "REPLICA db"),
+    "the score is gone": (running(DATABASE), without_score(), "REPLICA db"),
+    "a permanent score is gone": (without_score("5"), without_score(), "REPLICA db"),
+    "a permanent score becomes negative": (without_score("5"), without_score("-5"), "REPLICA db"),
+    "the last score is gone":
+        (without_score(), without_score().on("1", attributes={"master-db": "-1"}), "REPLICA db"),
+    "a ticket is lost": (Cluster().having(tickets=("a", "b")), Cluster().having(tickets=("b",)), "TICKET a"),
+    "the fence device is gone":
+        (running(POWER), Cluster().having(properties={"stonith-enabled": "true"}), ALL_FENCING),
+    "fencing is turned off":
+        (running(POWER), running(POWER).having(properties={"stonith-enabled": "false"}), ALL_FENCING),
+    "the fence device loses a node": (running(POWER), fencing("n1 n2"), "FENCING n3"),
+    "an action fails": (Cluster(), Cluster().having(failures=(FAILED,)), "FAILURE app"),
+    "it also fails on another node":
+        (Cluster().having(failures=(FAILED,)), Cluster().having(failures=(FAILED, ("app", "monitor", "n2"))),
+         "FAILURE app"),
+    "a standby begins": (Cluster(), Cluster().on("2", attributes={"standby": "on"}), "PAUSE n2"),
+    "maintenance mode begins":
+        (Cluster(), Cluster().having(properties={"maintenance-mode": "true"}), "PAUSE"),
+}  # fmt: skip
+
+
+@table("before, after, expected", WORSE)
+def test_each_way_to_be_worse(before, after, expected):
+    found = lost(before, after)
+    assert summary(found) == expected
+    assert all(loss.text and loss.subject in loss.text for loss in found)
+
+
+@table("before, after", {name: row[:2] for name, row in WORSE.items()})
+def test_neither_an_old_fault_nor_a_recovery_is_a_loss(before, after):
+    assert lost(after, after) == []
+    assert lost(after, before) == []
+
+
+@table("before, after, expected", {
+    "a resource moves": (running(APP), running(APP._replace(on="2")), "MOVE app"),
+    "another instance is promoted": (running(DATABASE), running(DATABASE._replace(promoted="2")), "MOVE db"),
+    "an instance of a clone moves": (running(CLONE), running(CLONE._replace(on="13")), "MOVE app"),
+    "a replica moves": (running(DATABASE), running(DATABASE._replace(on="13")), "MOVE db"),
+    "a fence device moves": (running(POWER), running(POWER._replace(on="3")), ""),
+    "a resource that ran twice runs once": (running(APP._replace(on="12")), running(APP), ""),
+    "a score gets lower": (running(DATABASE), score("0"), ""),
+    "a transient score counts before a permanent one":
+        (running(DATABASE), running(DATABASE).on("2", permanent={"master-db": "-5"}), ""),
+    "a clone that is not promotable needs no score":
+        (running(CLONE).on("2", attributes={"master-app": "5"}), running(CLONE), ""),
+    "a transport without links": (Cluster(), Cluster(totem=UDPU), ""),
+    "a link is removed": (Cluster(links=2), Cluster(), ""),
+    "a new link is not up yet": (Cluster(), Cluster(links=2).on("1", dead_links=(1,)), ""),
+    "a node that was down is removed":
+        (Cluster("12", down="3").running(POWER), Cluster("12").running(POWER), "MEMBER n3"),
+    "the CIB can no longer be read": (Cluster(), Cluster().on("123", hangs="cibadmin"), "MEMBER"),
+    "the CIB could not be read before": (Cluster().on("123", hangs="cibadmin"), Cluster(), "UNCHECKED"),
+    "the CIB was damaged before":
+        (Cluster().on("123", answers={"cibadmin --query": "<cib"}), Cluster(), "UNCHECKED"),
+})  # fmt: skip
+def test_other_changes(before, after, expected):
+    assert summary(lost(before, after)) == expected
+
+
+MOVE, OUTAGE = LiveLoss(LossKind.MOVE, "app", "moves"), LiveLoss(LossKind.OUTAGE, "app", "is down")
+NOTHING, RESTART, FAILOVER = Approval(), Approval(Disruption.RESTART), Approval(Disruption.FAILOVER)
+SHOWN = Approval(losses=frozenset({OUTAGE}))
+
+
+@table("approval, loss, is_covered", {
+    "a restart covers no move": (RESTART, MOVE, False),
+    "a failover covers any move": (FAILOVER, MOVE, True),
+    "a failover covers no outage": (FAILOVER, OUTAGE, False),
+    "the outage that was shown": (SHOWN, OUTAGE, True),
+    "the same outage in other words": (SHOWN, OUTAGE._replace(text="stops"), True),
+    "the outage of another resource": (SHOWN, OUTAGE._replace(subject="db"), False),
+    "another loss of the same resource": (SHOWN, MOVE, False),
+})  # fmt: skip
+def test_what_an_approval_covers(approval, loss, is_covered):
+    assert approval.covers(loss) is is_covered
+
+
+@pytest.mark.parametrize("kind", [kind for kind in LossKind if kind is not LossKind.MOVE])
+def test_no_disruption_covers_a_loss_that_was_not_shown(kind):
+    assert not Approval(max(Disruption)).covers(LiveLoss(kind, "app", ""))
+
+
+def test_outages_are_described_first_and_all_by_name():
+    down = [LiveLoss(LossKind.OUTAGE, name, f"OUTAGE of {name}") for name in "abcdefgh"]
+    assert describe_losses([MOVE, *down, MOVE]) == ["OUTAGE of a, b, c, d, e, f, g and h", "moves"]
+    assert describe_losses([MOVE]) == ["moves"]
+
+
+def stop_app(cluster: Cluster) -> Cluster:
+    return cluster.running(APP._replace(on=""), DATABASE)
+
+
+def move_app(cluster: Cluster) -> Cluster:
+    return cluster.running(APP._replace(on="2"), DATABASE)
+
+
+def make_stale(cluster: Cluster) -> Cluster:
+    return cluster.on("2", attributes=STALE)
+
+
+def make_busy(cluster: Cluster) -> Cluster:
+    return cluster.having(controller="S_TRANSITION_ENGINE")
+
+
+def recover(cluster: Cluster) -> None:
+    cluster.running(APP, DATABASE).having(controller="S_IDLE")
+    cluster.on("2", attributes={"db-data-status": "STREAMING|ASYNC"})
+
+
+SOON, LATE, NEVER = RECOVERY_TIMEOUT - 5, RECOVERY_TIMEOUT + 15, SYNC_TIME + 60
+
+
+@table("changes, recovery, accepted, expected", {
+    "nothing changes": ([], NEVER, NOTHING, ""),
+    "a short outage": ([stop_app], SOON, NOTHING, ""),
+    "an outage in an idle cluster": ([stop_app], LATE, FAILOVER, "OUTAGE app"),
+    "an outage that was accepted": ([stop_app], NEVER, SHOWN, ""),
+    "an outage while the cluster works on it": ([stop_app, make_busy], LATE, NOTHING, ""),
+    "an outage that the cluster never ends": ([stop_app, make_busy], NEVER, NOTHING, "OUTAGE app"),
+    "a replica catches up": ([make_stale], LATE, NOTHING, ""),
+    "a replica catches up after a move": ([make_stale, move_app], LATE, NOTHING, ""),
+    "a replica never catches up": ([make_stale], NEVER, NOTHING, "REPLICA db"),
+    "an outage does not wait for a replica":
+        ([make_stale, stop_app], LATE, NOTHING, "OUTAGE app, REPLICA db"),
+    "a move is not waited out": ([move_app], SOON, NOTHING, "MOVE app"),
+    "a move that was accepted": ([move_app], NEVER, FAILOVER, ""),
+    "a node is lost": ([lambda cluster: cluster.on("3", reachable=False)], NEVER, FAILOVER, "MEMBER n3"),
+})  # fmt: skip
+def test_the_losses_since_a_baseline(changes, recovery, accepted, expected, clock):
+    cluster = running(APP, DATABASE)
+    baseline = Baseline(cluster.access, [].append)
+    for change in changes:
+        change(cluster)
+    clock.after(recovery, lambda: recover(cluster))
+    assert summary(baseline.losses(accepted)) == expected
+
+
+@table("accepted, expected", {
+    "after a restart": (RESTART, "OUTAGE app"),
+    "after a harmless change": (NOTHING, ""),
+})  # fmt: skip
+def test_the_end_of_a_transition_is_awaited_after_a_disruptive_change(accepted, expected, clock):
+    cluster = running(APP, DATABASE)
+    baseline = Baseline(make_busy(cluster).access, [].append)
+    clock.after(SOON, lambda: stop_app(cluster).having(controller="S_IDLE"))
+    assert summary(baseline.losses(accepted)) == expected
+
+
+def test_a_busy_cluster_without_losses_is_not_awaited_for_long(clock):
+    assert Baseline(make_busy(Cluster()).access, [].append).losses(RESTART) == []
+    assert clock.elapsed < LATE
