@@ -1,0 +1,354 @@
+"""When a drill is refused at its start, aborted, stuck or failed, and when it passes."""
+
+from __future__ import annotations
+
+import pytest
+
+from hadoctor.collect.probe.outage import Gap, OutageMeter, Silence
+from hadoctor.collect.probe.pacemaker import query_cluster
+from hadoctor.repair import drill
+from hadoctor.repair.apply import StoppedError
+from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, DrillPreview, run_drill
+from hadoctor.repair.health import resource_health
+from hadoctor.repair.step import Result, Status
+from hadoctor.scheduler import simulate
+from hadoctor.scheduler.moves import DownResource, Move
+from hadoctor.scheduler.preview import BusyError
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.target import DEFAULTS
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.fake_cluster import APP, DATABASE, Cluster
+from tests.repair.tables import assert_objects, assert_reason, table
+from tests.scheduler.verdict.available import require
+
+LIMIT = 60.0
+MOVE = Move("app", ("n1",), ("n2",))
+DOWN = (DownResource("app", "it is banned"),)
+STOPPED = APP._replace(on="")
+FAILED = (("app", "start", "n2"),)
+
+
+class Drill:
+    """A drill of n1 that runs on n3, and the session that it uses. The application moves to n2, and stays
+    there. `away` and `back` change the cluster further, when the standby begins and when it ends."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.cluster = Cluster().running(APP)
+        self.world = self.cluster.nodes["n3"]
+        self.preview = self.expected = DrillPreview("", query_cluster(self.world), (MOVE,))
+        self.away = self.back = lambda cluster: None
+        self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
+        self.objections: list[str] = []
+        self.calls: list[str] = []
+        monkeypatch.setattr(drill, "standby_preview", lambda *_: self.preview)
+        monkeypatch.setattr(drill, "replica_risks", lambda _: (self.objections, ["no objection"]))
+        monkeypatch.setattr(drill, "require_idle", lambda *_: query_cluster(self.world))
+
+    def run(self) -> DrillOutcome:
+        model = model_of(Cluster().running(APP))
+        plan = DrillPlan("n1", "n3", model, self.expected, (), LIMIT, DEFAULTS)
+        return run_drill(self.world, self, plan, [].append)
+
+    def begin(self, repair, within: int) -> Result:
+        self.calls.append("begin")
+        assert within > LIMIT, "the node's timer would end the standby during the drill"
+        assert "n1" in repair.steps[0].do
+        if self.begun.status is Status.WAITING:
+            self.cluster.on("1", attributes={"standby": "on"}).running(APP._replace(on="2"))
+            self.away(self.cluster)
+        return self.begun
+
+    def decide(self, objection: str) -> Result:
+        assert objection, "without an objection, the node would keep the standby"
+        return self._end("decide")
+
+    def undo(self, entry: str) -> Result:
+        assert entry == STUCK.entry
+        return self._end("undo")
+
+    def _end(self, call: str) -> Result:
+        self.calls.append(call)
+        result = self.endings.pop(0)
+        if result.status is Status.UNDONE:
+            self.cluster.nodes["n1"].attributes.pop("standby", None)
+            self.back(self.cluster)
+        return result
+
+
+STUCK = Result(Status.STUCK, "crm_attribute has failed", "an entry")
+
+
+def model_of(cluster: Cluster):
+    return resource_health(cluster.access, cluster.status).pacemaker
+
+
+@pytest.fixture
+def trial(monkeypatch) -> Drill:
+    return Drill(monkeypatch)
+
+
+def assert_fails(outcome: DrillOutcome, field: str, expected: str) -> None:
+    """Checks that a drill has failed in this way and in no other, or has passed if nothing is expected."""
+    reasons = {name: getattr(outcome, name) for name in ("refused", "aborted", "stuck")}
+    reasons["problems"] = "; ".join(outcome.problems)
+    for name, why in reasons.items():
+        assert_reason(why, expected if name == field else "")
+    assert outcome.passed is (not expected)
+
+
+def test_a_drill_that_passes(trial):
+    outcome = trial.run()
+    assert_fails(outcome, "", "")
+    assert trial.calls == ["begin", "decide"]
+    assert (list(outcome.away.move_times), outcome.back.move_times) == ([MOVE], {})
+    assert outcome.elsewhere == (MOVE,)
+
+
+@table("change, expected", {
+    "crm_mon hangs": (lambda cluster: cluster.on("3", hangs="crm_mon"), "crm_mon timed out"),
+    "cibadmin hangs": (lambda cluster: cluster.on("3", hangs="cibadmin"), "cibadmin timed out"),
+    "the cluster is busy": (lambda cluster: cluster.having(controller="S_ELECTION"), "busy"),
+    "a resource has failed": (lambda cluster: cluster.having(failures=FAILED), "has failed"),
+    "a node is down": (lambda cluster: cluster.on("2", daemons=""), "'n2' is offline"),
+})  # fmt: skip
+def test_the_state_is_checked_again_at_the_start(trial, change, expected):
+    change(trial.cluster)
+    assert_fails(trial.run(), "refused", expected)
+    assert trial.calls == []
+
+
+@table("on, expected", {"it runs": ("1", "'app' is not managed"), "it is stopped": ("", "")})
+def test_an_unmanaged_resource(on, expected):
+    cluster = Cluster().running(APP._replace(on=on, flags={"managed": "false"}))
+    assert_objects(drill.state_objections(cluster.status.pacemaker()[1], "n1"), expected)
+
+
+def test_somebody_elses_standby_attribute_is_not_overwritten(trial):
+    trial.cluster.on("1", attributes={"standby": "off"})
+    assert_fails(trial.run(), "refused", "already has a transient attribute")
+    assert trial.calls == []
+
+
+@table("changes, expected", {
+    "another move": ({"moves": ()}, "the prediction has changed"),
+    "a resource would be down": ({"down": DOWN}, "the prediction has changed"),
+    "an action is pending": ({"busy": True}, "the prediction has changed"),
+    "it would not settle": ({"settles": False}, "the prediction has changed"),
+    "another version of the scheduler": ({"program": "crm_simulate 3.0.1"}, ""),
+})  # fmt: skip
+def test_the_prediction_must_be_the_one_that_the_user_saw(trial, changes, expected):
+    trial.preview = trial.preview._replace(**changes)
+    assert_fails(trial.run(), "refused", expected)
+    assert bool(trial.calls) is not bool(expected)
+
+
+def test_the_gate_is_obeyed(trial):
+    trial.objections = ["db may lose data"]
+    assert_fails(trial.run(), "refused", "db may lose data")
+    assert trial.calls == []
+
+
+def raising(error: Exception):
+    def function(*_):
+        raise error
+
+    return function
+
+
+def test_no_drill_without_the_scheduler(trial, monkeypatch):
+    monkeypatch.setattr(drill, "standby_preview", raising(SchedulerError("it has crashed")))
+    assert_fails(trial.run(), "refused", "it has crashed")
+    assert trial.calls == []
+
+
+@table("fields, expected", {
+    "at rest": ({}, ""),
+    "busy": ({"busy": True}, "still busy"),
+    "restless": ({"settles": False}, "would not settle"),
+    "a resource would be down": ({"down": DOWN}, ""),
+})  # fmt: skip
+def test_objections_to_a_preview(trial, fields, expected):
+    assert_objects(drill.preview_objections(trial.preview._replace(**fields)), expected)
+
+
+@table("begun, endings, field, calls", {
+    "the node refuses": (Result(Status.UNCHANGED, "why"), [], "refused", "begin"),
+    "the standby fails and is rolled back": (Result(Status.UNDONE, "why"), [], "aborted", "begin"),
+    "the connection is lost": (Result(Status.LOST, "why"), [], "stuck", "begin"),
+    "its rollback works at the second try":
+        (STUCK._replace(why="why"), [Result(Status.UNDONE)], "aborted", "begin undo"),
+})  # fmt: skip
+def test_the_standby_does_not_begin(trial, begun, endings, field, calls):
+    trial.begun, trial.endings = begun, endings
+    assert_fails(trial.run(), field, "why")
+    assert trial.calls == calls.split()
+
+
+@table("endings, expected", {
+    "at the last try": ([STUCK] * MAX_RETRIES + [Result(Status.UNDONE)], ""),
+    "never": ([STUCK] * (MAX_RETRIES + 1), "crm_attribute has failed; by hand: crm_attribute --node n1"),
+    "the connection is lost": ([Result(Status.LOST, "no route")], "no route; by hand"),
+})  # fmt: skip
+def test_bringing_the_node_back(trial, endings, expected):
+    trial.endings = list(endings)
+    assert_fails(trial.run(), "stuck", expected)
+    assert trial.endings == []
+
+
+def heal(cluster: Cluster) -> None:
+    cluster.on("123", daemons="corosync pacemaker", hangs="", flags="", side=0)
+    cluster.having(controller="S_IDLE").running(APP)
+
+
+@table("away, expected", {
+    "another node is lost": (lambda cluster: cluster.on("2", daemons=""), "node 'n2' is offline"),
+    "the drilled node is unclean": (lambda cluster: cluster.on("1", flags="unclean"), "node 'n1' is unclean"),
+    "quorum is lost": (lambda cluster: cluster.on("3", side=9), "lost quorum"),
+    "the cluster stays busy":
+        (lambda cluster: cluster.having(controller="S_TRANSITION_ENGINE"),
+         "has not settled after 60 s: its controller says S_TRANSITION_ENGINE"),
+    "the standby does not show":
+        (lambda cluster: cluster.nodes["n1"].attributes.clear(), "'n1' is not yet on standby"),
+    "crm_mon hangs": (lambda cluster: cluster.on("3", hangs="crm_mon"), "crm_mon timed out"),
+    "cibadmin hangs": (lambda cluster: cluster.on("3", hangs="cibadmin"), "cibadmin timed out"),
+})  # fmt: skip
+def test_a_drill_is_aborted_and_the_node_brought_back(trial, away, expected):
+    trial.away, trial.back = away, heal
+    assert_fails(trial.run(), "aborted", expected)
+    assert trial.calls == ["begin", "decide"]
+
+
+@table("seconds, expected", {
+    "within the limit": (LIMIT - 10, ""),
+    "beyond it": (LIMIT + 10, "has not settled"),
+})  # fmt: skip
+def test_the_time_to_settle(trial, seconds, expected, clock):
+    trial.away, trial.back = lambda cluster: cluster.having(controller="S_TRANSITION_ENGINE"), heal
+    clock.after(seconds, lambda: trial.cluster.having(controller="S_IDLE"))
+    outcome = trial.run()
+    assert_fails(outcome, "aborted", expected)
+    assert outcome.away is None if expected else outcome.away.seconds == seconds
+
+
+def test_a_node_that_is_lost_right_after_the_cluster_was_idle_is_noticed(trial, clock):
+    trial.back = heal
+    clock.after(1, lambda: trial.cluster.on("2", daemons=""))
+    assert_fails(trial.run(), "aborted", "'n2' is offline")
+
+
+def test_a_pending_action_means_that_the_cluster_has_not_settled(trial, monkeypatch):
+    monkeypatch.setattr(drill, "require_idle", raising(BusyError("start app is pending")))
+    outcome = trial.run()
+    assert_reason(outcome.aborted, "start app is pending")
+    assert_objects(outcome.problems, "after the drill: the cluster has not settled")
+
+
+def test_a_node_may_still_be_away_after_an_abort(trial):
+    trial.away = lambda cluster: cluster.on("2", daemons="")
+    trial.back = lambda cluster: cluster.on("3", flags="pending").running(APP)
+    assert_fails(trial.run(), "aborted", "'n2' is offline")
+
+
+@table("waits", {"during the standby": 0, "during the return": 1})
+def test_a_signal_aborts_after_the_node_is_back(trial, waits, monkeypatch):
+    calls = iter([lambda: 0.0] * waits + [raising(StoppedError("ended by SIGINT")), lambda: 0.0])
+    monkeypatch.setattr(OutageMeter, "wait_for_ports", lambda _: next(calls)())
+    assert_fails(trial.run(), "aborted", "SIGINT")
+    assert trial.calls == ["begin", "decide"]
+
+
+def stop(cluster: Cluster) -> None:
+    cluster.running(STOPPED)
+
+
+def nothing(cluster: Cluster) -> None:
+    pass
+
+
+@table("predicted_down, away, back, expected", {
+    "a resource is down during the test": ((), stop, heal, "'app' is down during the test"),
+    "as predicted": (DOWN, stop, heal, ""),
+    "another was predicted to be down":
+        ((DownResource("db", ""),), stop, heal, "'app' is down during the test"),
+    "as predicted, but it does not come back": (DOWN, stop, nothing, "'app' is down at the end"),
+    "it stops on the return": ((), nothing, stop, "'app' is down at the end"),
+    "an action fails during the test":
+        ((), lambda cluster: cluster.having(failures=FAILED), nothing,
+         "the start of 'app' on 'n2' has failed"),
+    "an action fails on the return":
+        ((), nothing, lambda cluster: cluster.having(failures=FAILED),
+         "the start of 'app' on 'n2' has failed"),
+    "a node is lost on the return":
+        ((), nothing, lambda cluster: cluster.on("2", daemons=""), "after the drill: node 'n2' is offline"),
+    "the node stays on standby":
+        ((), nothing, lambda cluster: cluster.on("1", attributes={"standby": "on"}),
+         "'n1' is still on standby"),
+    "the attribute stays":
+        ((), nothing, lambda cluster: cluster.on("1", attributes={"standby": "off"}),
+         "'n1' still has the attribute"),
+    "somebody edits the configuration":
+        ((), lambda cluster: cluster.having(properties={"dc-deadtime": "9s"}), nothing,
+         "somebody changed the configuration"),
+    "the CIB cannot be read at the end":
+        ((), nothing, lambda cluster: cluster.on("3", hangs="cibadmin"),
+         "cannot check that the configuration is unchanged"),
+})  # fmt: skip
+def test_the_verdict(trial, predicted_down, away, back, expected):
+    trial.preview = trial.expected = trial.preview._replace(down=predicted_down)
+    trial.away, trial.back = away, back
+    assert_fails(trial.run(), "problems", expected)
+
+
+def test_a_failure_is_reported_once(trial):
+    trial.away = lambda cluster: cluster.having(failures=FAILED)
+    assert len(trial.run().problems) == 1
+
+
+SHORT, ENDLESS = Silence(1.0, 0.05), Silence(9.0, 0.05, ended=False)
+ADDRESS = Gap("app", "10.0.0.9", SHORT, SHORT)
+PORT = ADDRESS._replace(port=80)
+
+
+@table("gap, predicted_down, expected", {
+    "short outages": (PORT, (), ""),
+    "nothing was measured": (PORT._replace(away=None, back=None), (), ""),
+    "the address does not come back":
+        (ADDRESS._replace(back=ENDLESS), (), "10.0.0.9 ('app') does not answer at the end"),
+    "the port is silent during the test":
+        (PORT._replace(away=ENDLESS), (), "10.0.0.9:80 ('app') did not answer during the test"),
+    "as its resource is predictably down": (PORT._replace(away=ENDLESS), DOWN, ""),
+    "only echo requests are unanswered then": (ADDRESS._replace(away=ENDLESS), (), ""),
+})  # fmt: skip
+def test_the_verdict_on_measured_outages(trial, gap, predicted_down, expected, monkeypatch):
+    monkeypatch.setattr(OutageMeter, "gaps", lambda *_: [gap])
+    trial.preview = trial.expected = trial.preview._replace(down=predicted_down)
+    trial.away, trial.back = stop if predicted_down else nothing, heal
+    assert_fails(trial.run(), "problems", expected)
+
+
+def plan_for(cluster: Cluster, monkeypatch) -> DrillPlan:
+    """Returns the plan of a drill of n1, with the real gate on this cluster."""
+    monkeypatch.setattr(drill, "local_access", lambda *_: cluster.access)
+    return DrillPlan("n1", "n3", model_of(cluster), None, (), LIMIT, DEFAULTS)
+
+
+def test_the_gate_objects_without_the_scheduler(monkeypatch):
+    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    objections, _ = drill.replica_risks(plan_for(Cluster().running(APP), monkeypatch))
+    assert_objects(objections, "cannot ask the scheduler")
+
+
+@pytest.mark.real
+@table("parameters, status, objection, warning", {
+    "a current replica": ({}, "STREAMING|SYNC", "", ""),
+    "a stale replica": ({}, "DISCONNECT", "db may lose data if promoted on n2", ""),
+    "a primary that needs a new copy":
+        ({"rep_mode": "sync"}, "STREAMING|SYNC", "", "db does not come back on n1"),
+})  # fmt: skip
+def test_the_risks_for_a_database(parameters, status, objection, warning, monkeypatch):
+    require()
+    cluster = Cluster().running(DATABASE._replace(parameters=parameters))
+    cluster.on("2", attributes={"db-data-status": status})
+    objections, warnings = drill.replica_risks(plan_for(cluster, monkeypatch))
+    assert_objects(objections, objection)
+    assert_objects(warnings, warning)
