@@ -39,11 +39,9 @@ placeholder for values that it stores elsewhere (cibsecret)."""
 _CHUNK_SIZE = 4096
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
-_LETTERS = bytes(
-    byte if byte in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for byte in bytes(range(256)).lower()
-)
-"""A table for `bytes.translate` that makes letters lower case, keeps `_.-`, and turns the rest into blanks
-(32)."""
+_LETTERS = re.sub(rb"[^\w.-]", b" ", re.sub(rb"\d", b"0", bytes(range(256)).lower()))
+"""A table for `bytes.translate` that makes letters lower case and all digits equal, keeps `_.-`, and turns
+the rest into blanks."""
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
 """A value as a shell reads it: one word, with quotes and escapes."""
@@ -307,7 +305,7 @@ def _suspect_names(text: bytes) -> Iterator[re.Match[bytes]]:
     while at < len(text):
         last = word.match(text, at + _CHUNK_SIZE)
         end = last.end() if last else at + _CHUNK_SIZE
-        if any(map(_is_suspect, set(text[at:end].translate(_LETTERS, b"0123456789").split()))):
+        if any(map(_is_suspect, set(text[at:end].translate(_LETTERS).split()))):
             yield from (match for match in word.finditer(text, at, end) if _is_suspect(match[0]))
         at = end
 
@@ -406,12 +404,15 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
     name has no value."""
     text, before, in_params = name.string, _statement_before(name), _in_parameters(name)
     if is_secret_name(name[0]):
-        at = _skip(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
-        if at > name.end() and (in_params or before.strip() or text[name.end()] == ord("=")):
+        is_option, begins_line = name[0][:2] == b"--", not before.strip(b" \t#")
+        at = _skip(rb"[ =]" if is_option else rb"[ \t]*=", text, name.end())
+        if at > name.end() and (
+            in_params or is_option or not begins_line or text[name.end()] == ord("=")
+        ):
             return _assigned_value(text, at, before, in_params)
         # The name begins a line of an INI or YAML file.
         at = _skip(rb"[ \t]*[:=][ \t]*", text, name.end())
-        if at > name.end() and not before.strip(b" \t#"):
+        if at > name.end() and begins_line:
             return at, _skip(rb"[^\r\n]*", text, at)
         # The Ansible role ha_cluster writes `name: NAME` and then `value: VALUE`.
         at = _skip(rb"[\"']?,?\s+value: +", text, name.end())
