@@ -1,0 +1,287 @@
+"""The command lines of `diagnose --fix` and `undo`: what their options let through, and their exit codes."""
+
+from __future__ import annotations
+
+import json
+from types import SimpleNamespace
+
+import pytest
+
+from hadoctor.cli import repair as repair_command
+from hadoctor.cli import repair_conclusion
+from hadoctor.cli import undo as undo_command
+from hadoctor.cli.exit import Exit
+from hadoctor.facts.kinds import ConnectionFailure, Unreachable
+from hadoctor.repair.journal import EntryState
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import RunState
+from hadoctor.repair.step import Disruption, Status
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import table
+
+from .fakes import (
+    MOVE,
+    NODES,
+    OUTAGE,
+    FakeCluster,
+    FakePlanner,
+    Fault,
+    journal_entry,
+    listed_entry,
+    node_result,
+    repair,
+    rollout,
+    run_command,
+    stored_run,
+    transfer,
+)
+
+APPLIED, ROLLED_BACK = ["apply a", "keep a"], ["apply a", "roll back a"]
+RESTART, FAILOVER = repair("a", Disruption.RESTART), repair("a", Disruption.FAILOVER)
+STOPS_ALL = rollout("a", Disruption.FAILOVER, stops=NODES)
+DELIBERATE = repair(code="PCM005", intent="root set it")
+STOP = "--fix-cluster --allow failover"
+
+
+@pytest.fixture
+def diagnose(monkeypatch):
+    def run(cluster, options, typed=None, **how):
+        monkeypatch.setattr(
+            repair_command, "make_planner", lambda _, scope, *__: FakePlanner(cluster, scope)
+        )
+        monkeypatch.setattr(repair_command, "LIVE", cluster.operations)
+        monkeypatch.setattr(repair_conclusion, "possible_repairs", lambda _: None)
+        return run_command(f"diagnose --no-config --color never {options}", typed, **how)
+
+    return run
+
+
+@table(
+    "fault, options, typed, orders, code",
+    {
+        "--yes": (repair(), "--fix --yes", None, APPLIED, Exit.CLEAN),
+        "a script": (repair(), "--fix", None, [], Exit.FINDINGS),
+        "a dry run": (repair(), "--fix --dry-run", "y\n", [], Exit.FINDINGS),
+        "a dry run with --yes": (repair(), "--fix --dry-run --yes", None, [], Exit.FINDINGS),
+        "the answer is y": (repair(), "--fix", "y\n", APPLIED, Exit.CLEAN),
+        "the answer is YES": (repair(), "--fix", " YES\n", APPLIED, Exit.CLEAN),
+        "the answer is n": (repair(), "--fix", "n\n", [], Exit.FINDINGS),
+        "the answer is empty": (repair(), "--fix", "\n", [], Exit.FINDINGS),
+        "the input ends": (repair(), "--fix", "", [], Exit.FINDINGS),
+        "a reload": (repair("a", Disruption.RELOAD), "--fix --yes", None, [], Exit.FINDINGS),
+        "too low a level": (RESTART, "--fix --yes --allow reload", None, [], Exit.FINDINGS),
+        "the highest level": (
+            RESTART,
+            "--fix --yes --allow restart,reload",
+            None,
+            APPLIED,
+            Exit.CLEAN,
+        ),
+        "a failover": (FAILOVER, "--fix", "y\n", [], Exit.FINDINGS),
+        "an allowed failover": (FAILOVER, "--fix --allow failover", "y\n", APPLIED, Exit.CLEAN),
+        "--allow is not --yes": (RESTART, "--fix --allow failover", None, [], Exit.FINDINGS),
+        "an unknown level": (repair(), "--fix --yes --allow none", None, [], Exit.USAGE),
+        "a deliberate state": (DELIBERATE, "--fix --yes", None, [], Exit.FINDINGS),
+        "it is selected": (DELIBERATE, "--fix --yes --select PCM005", None, APPLIED, Exit.CLEAN),
+        "a stop of all nodes": (STOPS_ALL, f"{STOP} --yes", None, [], Exit.FINDINGS),
+        "with its name": (STOPS_ALL, f"{STOP} --yes --stop-cluster web", None, APPLIED, Exit.CLEAN),
+        "with another name": (STOPS_ALL, f"{STOP} --yes --stop-cluster db", None, [], Exit.USAGE),
+        "its name is typed": (STOPS_ALL, STOP, "y\nweb\n", APPLIED, Exit.CLEAN),
+        "its name is not typed": (STOPS_ALL, STOP, "y\ny\n", [], Exit.FINDINGS),
+        "--stop-cluster with --fix": (
+            repair(),
+            "--fix --yes --stop-cluster web",
+            None,
+            [],
+            Exit.USAGE,
+        ),
+        "a risky repair is kept": (repair(cuts_off=True), "--fix", "y\ny\n", APPLIED, Exit.CLEAN),
+        "it is not kept": (repair(cuts_off=True), "--fix", "y\nn\n", ROLLED_BACK, Exit.UNDONE),
+        "no help": (Fault(repair(), helps=False), "--fix --yes", None, ROLLED_BACK, Exit.UNDONE),
+        "harm": (Fault(repair(), losses=(MOVE,)), "--fix --yes", None, APPLIED, Exit.UNDONE),
+        "--yes without --fix": (repair(), "--yes", None, [], Exit.USAGE),
+        "a format without results": (repair(), "--fix --yes --format brief", None, [], Exit.USAGE),
+    },
+)
+def test_a_repair(diagnose, fault, options, typed, orders, code):
+    cluster = FakeCluster([fault])
+    done = diagnose(cluster, options, typed)
+    assert (cluster.orders, done.returncode) == (orders, code)
+    assert ("done and verified" in done.stdout) == (code == Exit.CLEAN)
+
+
+@table(
+    "how",
+    {
+        "the input is a pipe": {"terminals": ("stdout",)},
+        "the output is a pipe": {"terminals": ("stdin",)},
+        "the user is not root": {"is_root": False},
+    },
+)
+def test_an_answer_is_not_enough(diagnose, how):
+    cluster = FakeCluster([repair()])
+    assert "nothing was changed" in diagnose(cluster, "--fix", "y\n", **how).stdout
+    assert cluster.orders == []
+
+
+@table(
+    "options, titles, undo",
+    {
+        "this node": ("--fix", ["a"], "undo: hadoctor undo id-a"),
+        "--all": ("--fix --all", ["copy"], "undo: on n2: hadoctor undo id-copy"),
+        "--on": ("--fix --on n1", ["copy"], "or without hadoctor: cp /backup /etc/corosync/"),
+        "the cluster": ("--fix-cluster", ["copy", "a", "b"], "undo: hadoctor undo --all n1:id-a"),
+        "the cluster with --on": ("--fix-cluster --on n1", ["copy", "a", "b"], "undo --on n1 id-b"),
+    },
+)
+def test_the_options_choose_the_scope(diagnose, options, titles, undo):
+    cluster = FakeCluster([transfer(), repair(), rollout("b")])
+    done = diagnose(cluster, f"{options} --yes --allow failover")
+    assert cluster.orders == [f"{verb} {title}" for title in titles for verb in ("apply", "keep")]
+    assert undo in " ".join(done.stdout.split())
+    assert ("this repairs more" in done.stdout) == (titles == ["copy"])
+
+
+@table(
+    "options, code",
+    {
+        "this node": ("--fix", Exit.INPUT),
+        "files": ("--fix --all", Exit.UNDONE),
+        "the cluster": ("--fix-cluster", Exit.INPUT),
+    },
+)
+def test_another_run_has_the_lock(diagnose, options, code):
+    done = diagnose(
+        FakeCluster([transfer(), repair()], locked_by_another_run=True), f"{options} --yes"
+    )
+    assert done.returncode == code
+    assert "nothing was changed: another repair is running" in done.stderr
+
+
+@table(
+    "options, job, results, identity",
+    {
+        "this node": ("--fix", repair(), lambda data: data["repaired"], "id-a"),
+        "files": (
+            "--fix --all",
+            transfer("a"),
+            lambda data: data["distribution"]["results"],
+            "id-a",
+        ),
+        "the cluster": (
+            "--fix-cluster",
+            repair(),
+            lambda data: data["cluster_repair"]["results"],
+            "n1:id-a",
+        ),
+    },
+)
+@pytest.mark.parametrize("helps", [True, False])
+def test_json_has_the_results(diagnose, options, job, results, identity, helps):
+    done = diagnose(FakeCluster([Fault(job, helps)]), f"{options} --yes --format json")
+    (result,) = results(json.loads(done.stdout))
+    assert (result.pop("why") is None) == helps
+    state = "kept" if helps else "undone"
+    assert result == {"title": "a", "node": job.node, "id": identity, "state": state, "worse": []}
+    assert done.returncode == (Exit.CLEAN if helps else Exit.UNDONE)
+
+
+@table(
+    "state, said, not_said",
+    {
+        "rolled back": (EntryState.UNDONE, "rolled back", "rollback failed"),
+        "stuck": (EntryState.STUCK, "rollback failed", "rolled back"),
+    },
+)
+def test_an_interrupted_repair_is_reported_as_it_is(diagnose, state, said, not_said):
+    done = diagnose(FakeCluster(recovered={"n1": (journal_entry("x", state),)}), "--fix --yes")
+    assert said in done.stdout
+    assert not_said not in done.stdout
+    assert done.returncode == (Exit.CLEAN if state is EntryState.UNDONE else Exit.UNDONE)
+
+
+def test_the_question_comes_after_the_plan_and_names_the_intent(diagnose):
+    done = diagnose(FakeCluster([DELIBERATE]), "--fix-cluster", "n\n")
+    assert done.stdout.index("$ do a") < done.stdout.index("on n1: a (root set it)? [y/N]")
+
+
+OLD, NEW = "20250101T000000Z-1", "20250102T000000Z-1"
+REPAIRS = {"journals": {"n1": [listed_entry(OLD), listed_entry(NEW)]}}
+STOPPING_RUN = {"runs": (stored_run(RunState.DONE, NEW, STOPS_ALL),)}
+UNDONE = [f"undo n1:{NEW}"]
+
+
+@pytest.fixture
+def undo(monkeypatch):
+    def run(cluster, options, typed=None, **how):
+        silent = [Unreachable(name, ConnectionFailure.OFF, "no answer") for name in cluster.silent]
+        results = [node_result(name) for name in NODES if name not in cluster.silent]
+        survey = SimpleNamespace(node_results=results, unreachable=silent)
+        monkeypatch.setattr(undo_command, "poll_all_nodes", lambda *_, **__: survey)
+        monkeypatch.setattr(undo_command, "with_installed", lambda targets: targets)
+        monkeypatch.setattr(undo_command, "Store", lambda: SimpleNamespace(records=dict))
+        monkeypatch.setattr(undo_command, "LIVE", cluster.operations)
+        return run_command(f"undo {options}", typed, **how)
+
+    return run
+
+
+@table(
+    "state, options, typed, orders, code",
+    {
+        "a script on this node": (REPAIRS, "", None, UNDONE, Exit.CLEAN),
+        "an ID": (REPAIRS, OLD, None, [f"undo n1:{OLD}"], Exit.CLEAN),
+        "the answer is y": (REPAIRS, "", "y\n", UNDONE, Exit.CLEAN),
+        "the answer is n": (REPAIRS, "", "n\n", [], Exit.FINDINGS),
+        "--yes on a terminal": (REPAIRS, "--yes", "n\n", UNDONE, Exit.CLEAN),
+        "a script for all nodes": (REPAIRS, "--all", None, [], Exit.USAGE),
+        "a script with --on": (REPAIRS, "--on n1", None, [], Exit.USAGE),
+        "a script with --yes": (REPAIRS, "--all --yes", None, UNDONE, Exit.CLEAN),
+        "all nodes, and the answer is n": (REPAIRS, "--all", "n\n", [], Exit.FINDINGS),
+        "a node is off": (REPAIRS | {"silent": ("n2",)}, "--all --yes", None, [], Exit.UNDONE),
+        "no repairs": ({}, "", None, [], Exit.USAGE),
+        "another run": (REPAIRS | {"locked_by_another_run": True}, "", None, [], Exit.UNDONE),
+        "an objection": (
+            REPAIRS | {"prediction": Prediction(objections=("no",))},
+            "",
+            None,
+            [],
+            Exit.UNDONE,
+        ),
+        "stuck": (REPAIRS | {"answer": Status.STUCK}, "", None, UNDONE, Exit.UNDONE),
+        "lost": (REPAIRS | {"answer": Status.LOST}, "", None, UNDONE, Exit.UNDONE),
+        "partly undone": (REPAIRS | {"why": "it keeps running"}, "", None, UNDONE, Exit.UNDONE),
+        "a stop of all nodes": (STOPPING_RUN, "--all --yes", None, [], Exit.UNDONE),
+        "with its name": (
+            STOPPING_RUN,
+            "--all --yes --stop-cluster web",
+            None,
+            [f"undo {NEW}"],
+            Exit.CLEAN,
+        ),
+        "with another name": (STOPPING_RUN, "--all --yes --stop-cluster db", None, [], Exit.USAGE),
+        "its name is typed": (STOPPING_RUN, "--all", "y\nweb\n", [f"undo {NEW}"], Exit.CLEAN),
+        "its name is not typed": (STOPPING_RUN, "--all", "y\ny\n", [], Exit.UNDONE),
+        "--stop-cluster for this node": (REPAIRS, "--stop-cluster web", None, [], Exit.USAGE),
+    },
+)
+def test_an_undo(undo, state, options, typed, orders, code):
+    cluster = FakeCluster(**state)
+    done = undo(cluster, options, typed)
+    assert (cluster.orders, done.returncode) == (orders, code)
+    assert ("undone: " in done.stdout) == (code == Exit.CLEAN)
+
+
+def test_an_undo_reports_the_harm_that_it_has_done(undo):
+    done = undo(FakeCluster(**REPAIRS, losses=(OUTAGE,)), "")
+    assert done.returncode == Exit.UNDONE
+    assert OUTAGE.text in done.stderr
+
+
+@table(
+    "options, orders, code",
+    {"this node": ("", [], Exit.INPUT), "all nodes": ("--all --yes", UNDONE, Exit.CLEAN)},
+)
+def test_an_undo_without_root(undo, options, orders, code):
+    cluster = FakeCluster(**REPAIRS)
+    assert (undo(cluster, options, is_root=False).returncode, cluster.orders) == (code, orders)

@@ -1,0 +1,214 @@
+"""When `hadoctor drill` puts a node on standby, and with which code it exits."""
+
+from __future__ import annotations
+
+import json
+from contextlib import AbstractContextManager
+from types import SimpleNamespace
+
+import pytest
+
+from hadoctor.cli import observe
+from hadoctor.cli.exit import Exit
+from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
+from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
+from hadoctor.facts.node.running import QuorumState
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair import drill, drill_start
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.drill import DrillOutcome, DrillPreview
+from hadoctor.repair.status import PacemakerStatus
+from hadoctor.scheduler.moves import DownResource
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.target import DEFAULTS
+from tests.repair.tables import table
+
+from .fakes import finding, journal_entry, member, run_command
+
+ADDRESS = """<primitive id="ip{0}" class="ocf" provider="heartbeat" type="IPaddr2">
+<instance_attributes id="a{0}"><nvpair id="v{0}" name="ip" value="10.0.0.10{0}"/></instance_attributes>
+</primitive>"""
+CIB = f"""<cib validate-with="pacemaker-3.0"><configuration><crm_config/><nodes/>
+<resources>{ADDRESS.format(0)}{ADDRESS.format(1)}</resources><constraints/></configuration></cib>"""
+NODES = (
+    NodeState("n1", online=True),
+    NodeState("n2", online=True),
+    NodeState("r1", online=True, type="remote"),
+)
+
+
+class Scene(AbstractContextManager):
+    """A cluster that is ready for a drill, unless `changes` say otherwise. It is also the node's session."""
+
+    def __init__(self, **changes):
+        self.ips_on, self.controller, self.runs_on = ("n2",), "S_IDLE", "n1"
+        self.cib, self.quorum, self.fencing = CIB.encode(), QuorumState(quorate=True), ()
+        self.findings, self.preview, self.replica_risks = (), {}, ([], [])
+        self.recovered, self.outcome, self.failing = (), {}, {}
+        vars(self).update(changes)
+        self.plans, self.is_locked = [], False
+
+    @property
+    def cluster(self):
+        ips = (
+            ResourceState(f"ip{number}", "ocf:heartbeat:IPaddr2", "Started", (node,))
+            for number, node in enumerate(self.ips_on)
+        )
+        return ClusterState("n1", nodes=NODES, resources=tuple(ips))
+
+    def pacemaker_status(self, _world):
+        return self.failing.get("status") or PacemakerStatus(self.cluster, self.controller)
+
+    def poll(self, **_):
+        facts = {
+            Pacemaker: pacemaker_of(NodeText("cib.xml", CIB.encode()), DEFAULTS),
+            QuorumState: self.quorum,
+            FenceHistory: FenceHistory(self.fencing),
+        }
+        return SimpleNamespace(
+            facts=SimpleNamespace(get=lambda kind: facts.get(kind, Unknown("not collected"))),
+            report=SimpleNamespace(findings=self.findings),
+            snapshots=SimpleNamespace(members=[member("n1")]),
+        )
+
+    def standby_preview(self, cib, node, _pacemaker):
+        if error := self.failing.get("scheduler"):
+            raise error
+        assert cib == self.cib
+        return DrillPreview(f"preview of {node}", self.cluster, **self.preview)
+
+    def lock(self, _route):
+        if error := self.failing.get("lock"):
+            raise error
+        self.is_locked = True
+        return self
+
+    def __exit__(self, *_):
+        self.is_locked = False
+
+    def run_drill(self, _world, session, plan, _notify):
+        assert session.is_locked
+        assert plan.expected.program == f"preview of {plan.node}"
+        self.plans.append(plan)
+        return DrillOutcome(plan.node, **self.outcome)
+
+
+@pytest.fixture
+def run(monkeypatch):
+    def run_drill(scene, options, typed=None, **how):
+        monkeypatch.setattr(observe, "Collector", lambda _: scene)
+        monkeypatch.setattr(drill_start, "pacemaker_status", scene.pacemaker_status)
+        monkeypatch.setattr(drill_start, "live_cib", lambda _: scene.cib)
+        monkeypatch.setattr(drill_start, "NodeSession", scene.lock)
+        monkeypatch.setattr(drill, "local_node_name", lambda _: scene.runs_on)
+        monkeypatch.setattr(drill, "standby_preview", scene.standby_preview)
+        monkeypatch.setattr(drill, "replica_risks", lambda _: scene.replica_risks)
+        monkeypatch.setattr(drill, "run_drill", scene.run_drill)
+        done = run_command(f"drill --color never {options}", typed, **how)
+        return "".join(plan.node for plan in scene.plans), done
+
+    return run_drill
+
+
+@table(
+    "options, typed, how, on_standby, code",
+    {
+        "--yes": ("--yes", None, {}, "n2", Exit.CLEAN),
+        "a script": ("", None, {}, "", Exit.USAGE),
+        "the answer is y": ("", "y\n", {}, "n2", Exit.CLEAN),
+        "the answer is n": ("", "n\n", {}, "", Exit.INPUT),
+        "--allow-down is not --yes": ("--allow-down", "n\n", {}, "", Exit.INPUT),
+        "the input is a pipe": ("", "y\n", {"terminals": ("stdout",)}, "", Exit.USAGE),
+        "the output is a pipe": ("", "y\n", {"terminals": ("stdin",)}, "", Exit.USAGE),
+        "the output is JSON": ("--format json", "y\n", {}, "", Exit.USAGE),
+        "a dry run": ("--dry-run --yes", None, {}, "", Exit.CLEAN),
+        "a dry run without root": ("--dry-run", None, {"is_root": False}, "", Exit.CLEAN),
+        "without root": ("--yes", None, {"is_root": False}, "", Exit.INPUT),
+    },
+)
+def test_consent(run, options, typed, how, on_standby, code):
+    node, done = run(Scene(), options, typed, **how)
+    assert (node, done.returncode) == (on_standby, code)
+
+
+@table(
+    "ips_on, argument, on_standby",
+    {
+        "the node with the floating IPs": (("n1", "n1"), "", "n1"),
+        "a named node": (("n1",), "n2", "n2"),
+        "floating IPs on two nodes": (("n1", "n2"), "", ""),
+        "no floating IP": ((), "", ""),
+        "no floating IP, but a named node": ((), "n1", "n1"),
+        "an unknown node": (("n1",), "n3", ""),
+        "a remote node": (("n1",), "r1", ""),
+    },
+)
+def test_the_choice_of_the_node(run, ips_on, argument, on_standby):
+    node, done = run(Scene(ips_on=ips_on), f"--yes {argument}")
+    assert (node, done.returncode) == (on_standby, Exit.CLEAN if on_standby else Exit.USAGE)
+
+
+@table(
+    "changes, why",
+    {
+        "Pacemaker does not answer": ({"failing": {"status": Unknown("no answer")}}, "no answer"),
+        "the CIB is unknown": ({"cib": Unknown("no answer")}, "no answer"),
+        "this node is unknown": ({"runs_on": Unknown("no answer")}, "no answer"),
+        "the scheduler fails": ({"failing": {"scheduler": SchedulerError("crash")}}, "crash"),
+        "a transition": ({"controller": "S_TRANSITION_ENGINE"}, "S_TRANSITION_ENGINE"),
+        "no quorum": ({"quorum": QuorumState(quorate=False)}, "no quorum"),
+        "fencing": ({"fencing": (FenceEvent("n3", "off", "pending"),)}, "fencing of 'n3'"),
+        "no end": ({"preview": {"settles": False}}, "would not settle"),
+        "an error": ({"findings": (finding("RUN002"),)}, "RUN002"),
+        "the gate objects": ({"replica_risks": (["n1 would be fenced"], [])}, "would be fenced"),
+        "another run has the lock": ({"failing": {"lock": RefusedError("locked")}}, "locked"),
+        "an interrupted repair": ({"recovered": (journal_entry("x"),)}, "rollback failed"),
+    },
+)
+def test_no_option_overrides_a_refusal(run, changes, why):
+    node, done = run(Scene(**changes), "--yes --allow-down")
+    assert (node, done.returncode) == ("", Exit.INPUT)
+    assert why in done.stdout + done.stderr
+
+
+@table(
+    "changes",
+    {
+        "a resource": {"preview": {"down": (DownResource("db", "it is banned"),)}},
+        "a replica": {"replica_risks": ([], ["db cannot be promoted on n2"])},
+    },
+)
+def test_an_outage_needs_allow_down(run, changes):
+    node, done = run(Scene(**changes), "--yes --format json")
+    assert (node, done.returncode) == ("", Exit.FINDINGS)
+    document = json.loads(done.stdout)
+    assert document["passed"] is None
+    assert ["--allow-down" in why for why in document["refused"]] == [True]
+    assert run(Scene(**changes), "--yes --allow-down")[0] == "n2"
+
+
+@table(
+    "outcome, code",
+    {
+        "passed": ({}, Exit.CLEAN),
+        "refused at the last moment": ({"refused": "busy"}, Exit.INPUT),
+        "aborted": ({"aborted": "a signal"}, Exit.UNDONE),
+        "the node stays on standby": ({"stuck": "no answer"}, Exit.FINDINGS),
+        "a problem": ({"problems": ("db is down",)}, Exit.FINDINGS),
+        "aborted with a problem": ({"aborted": "a signal", "problems": ("down",)}, Exit.FINDINGS),
+    },
+)
+def test_the_outcome_decides_the_exit_code(run, outcome, code):
+    _, done = run(Scene(outcome=outcome), "--yes --format json")
+    passed = None if "refused" in outcome else not outcome
+    assert (done.returncode, json.loads(done.stdout)["passed"]) == (code, passed)
+
+
+def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):
+    scene = Scene()
+    run(scene, "--yes --limit 30")
+    (plan,) = scene.plans
+    assert (plan.limit, plan.runs_on, plan.targets) == (30, "n1", DEFAULTS)
+    assert [address.resource for address in plan.addresses] == ["ip0"]

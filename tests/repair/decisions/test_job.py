@@ -1,0 +1,356 @@
+"""When a job counts as verified, when it is rolled back, and when a rollback is withheld."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+
+from hadoctor.repair.health import Approval, LiveLoss, LossKind
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
+from hadoctor.repair.jobs import Scope
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import RunState
+from hadoctor.repair.step import Disruption, MakeFolder, Run, Status
+from hadoctor.report.job_result import result_lines
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import table
+
+from .fakes import (
+    MOVE,
+    OUTAGE,
+    FakeCluster,
+    FakeOperator,
+    FakePlanner,
+    FakeSessions,
+    Fault,
+    repair,
+    rollout,
+    stored_run,
+    transfer,
+)
+
+KEPT, ROLLED_BACK = ["apply a", "keep a"], ["apply a", "roll back a"]
+HARMFUL_ROLLBACK = Prediction(objections=("n2 would be fenced",))
+EACH_CHANGE = pytest.mark.parametrize("job", [repair(), rollout()], ids=["repair", "rollout"])
+
+
+def job_run(cluster, job, operator=None, scope=Scope.CLUSTER):
+    planner = FakePlanner(cluster, scope)
+    here = cluster.access if scope is Scope.NODE else None
+    sessions = FakeSessions(cluster, planner.diagnosis.snapshots.node_results, here)
+    return JobRun(job, sessions, planner, operator or FakeOperator(), cluster.operations)
+
+
+def carry_out(fault, *others, **state):
+    cluster = FakeCluster([fault, *others], **state)
+    result = job_run(cluster, fault.job).carry_out(ask=False)
+    assert result.job == fault.job
+    return cluster, result
+
+
+def lose_n2(cluster):
+    cluster.silent = ("n2",)
+
+
+@pytest.mark.parametrize("state", [*Status, *RunState], ids=str)
+@table(
+    "fields, verified_states",
+    {
+        "nothing is wrong": ({}, {Status.KEPT, RunState.DONE}),
+        "there is an objection": ({"why": "still found"}, set()),
+        "the cluster is worse": ({"worse": ("db is down",)}, set()),
+    },
+)
+def test_only_a_kept_job_without_objection_or_harm_is_verified(state, fields, verified_states):
+    result = JobResult(repair(), "id", state, **fields)
+    text = "\n".join(result_lines(result, "hadoctor undo id"))
+    assert result.verified == (state in verified_states)
+    assert ("verified" in text) == result.verified
+    assert all(value in text for value in (result.why, *result.worse))
+
+
+@pytest.mark.parametrize("state", [*Status, *RunState], ids=str)
+@pytest.mark.parametrize("worse", [(), ("db is down",)])
+def test_only_a_rollback_that_leaves_no_harm_is_called_one(state, worse):
+    text = next(result_lines(JobResult(repair(), "id", state, "no", worse), "hadoctor undo id"))
+    assert ("rolled back" in text) == (state in (Status.UNDONE, RunState.UNDONE) and not worse)
+
+
+@table(
+    "undo, state, said, not_said",
+    {
+        "reversible": (("stop",), Status.KEPT, "hadoctor undo id", "cannot be undone"),
+        "irreversible": ((), Status.KEPT, "cannot be undone", "hadoctor undo id"),
+        "reversible and stuck": (("stop",), Status.STUCK, "rollback failed", "cannot be undone"),
+        "irreversible and stuck": ((), Status.STUCK, "cannot be undone", "rollback failed"),
+    },
+)
+def test_an_undo_is_only_offered_if_it_is_possible(undo, state, said, not_said):
+    job = repair()._replace(work=repair().work._replace(steps=(Run(("start",), undo),)))
+    (line,) = result_lines(JobResult(job, "id", state), "hadoctor undo id")
+    assert said in line
+    assert not_said not in line
+
+
+@pytest.mark.parametrize("job", [repair(), repair(node="n2"), rollout(), transfer("a")])
+@pytest.mark.parametrize("helps", [True, False])
+def test_a_job_is_kept_only_if_it_helps(job, helps):
+    cluster, result = carry_out(Fault(job, helps))
+    assert cluster.orders == (KEPT if helps else ROLLED_BACK)
+    assert result.verified == helps
+    assert ("still" in result.why) == (not helps)
+    assert (result.identity, result.worse, result.interrupted) == ("id-a", (), False)
+    # The node records the reason, so that the repair is not offered first again.
+    assert cluster.reasons == ([result.why] if job.node else [])
+
+
+@EACH_CHANGE
+def test_a_new_error_causes_a_rollback_but_an_old_one_does_not(job):
+    cluster, result = carry_out(Fault(job, new_error="RUN002"))
+    assert cluster.orders == ROLLED_BACK
+    assert "RUN002" in result.why
+    assert carry_out(Fault(job), repair("c", code="RUN002"))[0].orders == KEPT
+
+
+@table(
+    "cured, helps, new_error, expected",
+    {
+        "a fault behind the firewall": ("FW001", True, "RUN002", KEPT),
+        "a new fault of the firewall": ("FW001", True, "FW002", ROLLED_BACK),
+        "the same error after another repair": ("SEC003", True, "RUN002", ROLLED_BACK),
+        "the firewall is still closed": ("FW001", False, "RUN002", ROLLED_BACK),
+    },
+)
+def test_an_open_firewall_may_reveal_errors(cured, helps, new_error, expected):
+    assert carry_out(Fault(repair(code=cured), helps, new_error=new_error))[0].orders == expected
+
+
+@EACH_CHANGE
+@pytest.mark.parametrize("kind", LossKind)
+def test_a_loss_is_rolled_back_unless_that_would_not_end_it(job, kind):
+    cluster, result = carry_out(Fault(job, losses=(LiveLoss(kind, "db", "OUTAGE of db"),)))
+    assert not result.verified
+    if kind in (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED):
+        assert (cluster.orders, result.why, result.worse) == (KEPT, "", ("OUTAGE of db",))
+    else:
+        assert (cluster.orders, result.why, result.worse) == (ROLLED_BACK, "OUTAGE of db", ())
+
+
+@pytest.mark.parametrize("make_job", [repair, rollout])
+@table(
+    "disruption, prediction, loss, verified",
+    {
+        "a move in a failover": (Disruption.FAILOVER, Prediction(), MOVE, True),
+        "a move in a restart": (Disruption.RESTART, Prediction(), MOVE, False),
+        "an outage in a failover": (Disruption.FAILOVER, Prediction(), OUTAGE, False),
+        "an outage that was shown to last": (
+            Disruption.FAILOVER,
+            Prediction(losses=frozenset([OUTAGE]), lasting_losses=(OUTAGE,)),
+            OUTAGE,
+            True,
+        ),
+        "an outage that was shown to end": (
+            Disruption.FAILOVER,
+            Prediction(losses=frozenset([OUTAGE])),
+            OUTAGE,
+            False,
+        ),
+    },
+)
+def test_only_the_losses_of_the_plan_are_accepted(make_job, disruption, prediction, loss, verified):
+    job = make_job("a", disruption, prediction=prediction)
+    cluster, result = carry_out(Fault(job, losses=(loss,)))
+    assert result.verified == verified
+    assert cluster.approvals == ([] if job.node else [Approval(disruption, prediction.losses)])
+
+
+@pytest.mark.parametrize("make_job", [repair, rollout])
+def test_after_a_rollback_even_an_accepted_move_is_harm(make_job):
+    _, result = carry_out(Fault(make_job("a", Disruption.FAILOVER), helps=False, scars=(MOVE,)))
+    assert result.worse == (MOVE.text,)
+
+
+@pytest.mark.parametrize("job", [repair(), rollout(), transfer("a")])
+def test_a_node_that_stops_answering_causes_a_rollback(job):
+    cluster, result = carry_out(Fault(job, meanwhile=lose_n2))
+    assert cluster.orders == ROLLED_BACK
+    assert (result.why, *result.worse) == ("n2 no longer answers",) * 2
+
+
+@table(
+    "fault, expected",
+    {
+        "a step is refused": (Fault(repair(), answers={"apply": Status.UNCHANGED}), ["apply a"]),
+        "a step fails": (Fault(repair(), answers={"apply": Status.UNDONE}), ["apply a"]),
+        "the node is lost": (Fault(repair(), answers={"apply": Status.LOST}), ["apply a"]),
+        "no key": (Fault(transfer("a"), answers={"apply": Status.NO_ROUTE}), ["apply a"]),
+        "the confirmation is lost": (Fault(repair(), answers={"keep": Status.LOST}), KEPT),
+        "the rollback fails": (Fault(repair(), False, {"roll back": Status.STUCK}), ROLLED_BACK),
+        "the rollback is lost": (Fault(repair(), False, {"roll back": Status.LOST}), ROLLED_BACK),
+        "a rollout is refused": (
+            Fault(rollout(), answers={"apply": RunState.REFUSED}),
+            ["apply a"],
+        ),
+        "a rollout stays open": (
+            Fault(rollout(), answers={"apply": RunState.RUNNING}),
+            ["apply a"],
+        ),
+    },
+)
+def test_a_failure_on_the_node_is_the_result(fault, expected):
+    cluster, result = carry_out(fault)
+    ((verb, state),) = fault.answers.items()
+    assert cluster.orders == expected
+    assert (result.state, result.why, result.verified) == (state, f"cannot {verb}", False)
+
+
+def test_a_repair_that_the_timer_has_rolled_back_is_not_verified():
+    _, result = carry_out(Fault(repair(), answers={"keep": Status.UNDONE}))
+    assert (result.state, result.verified) == (Status.UNDONE, False)
+    assert result.why == "cannot keep"
+
+
+def test_a_failed_rollback_reports_all_that_remains():
+    answers = {"roll back": Status.STUCK}
+    _, result = carry_out(Fault(repair(), False, answers, (OUTAGE,), new_error="RUN002"))
+    assert result.worse == (OUTAGE.text, "new error: RUN002 RUN002 is wrong")
+
+
+@table(
+    "job, state, is_blamed",
+    {
+        "a refused repair": (repair(), Status.UNCHANGED, False),
+        "a key that was not fetched": (transfer(), Status.NO_ROUTE, False),
+        "a refused rollout": (rollout(), RunState.REFUSED, False),
+        "a repair that was begun": (repair(), Status.UNDONE, True),
+    },
+)
+def test_a_job_that_changed_nothing_is_not_blamed(job, state, is_blamed):
+    cluster = FakeCluster([Fault(job, answers={"apply": state})])
+    run = job_run(cluster, job)
+    lose_n2(cluster)
+    assert bool(run.carry_out(ask=False).worse) == is_blamed
+
+
+@table(
+    "fault, expected, is_withheld",
+    {
+        "a repair that does not help": (Fault(repair(), helps=False), KEPT, True),
+        "a repair that helps": (Fault(repair()), KEPT, False),
+        "a copy, which no daemon uses yet": (Fault(transfer("a"), helps=False), ROLLED_BACK, False),
+    },
+)
+def test_a_harmful_rollback_is_withheld(fault, expected, is_withheld):
+    cluster, result = carry_out(fault, prediction=HARMFUL_ROLLBACK)
+    assert cluster.orders == expected
+    assert result.verified == fault.helps
+    assert ("not rolled back, as n2 would be fenced" in result.why) == is_withheld
+
+
+def test_the_gate_judges_the_commands_of_the_rollback_in_their_order():
+    steps = (Run(("open",), ("close",)), MakeFolder("/x"), Run(("start",), ("stop",)))
+    job = repair(node="n2")._replace(work=repair().work._replace(steps=steps))
+    cluster, _ = carry_out(Fault(job, helps=False))
+    assert cluster.judged == [("n2", job.cures, [("stop",), ("close",)])]
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
+@pytest.mark.parametrize("job", [repair(), transfer("a")])
+def test_a_signal_rolls_a_job_back_without_marking_it_as_failed(job, number):
+    cluster, result = carry_out(Fault(job, meanwhile=lambda _: signal.raise_signal(number)))
+    assert (cluster.orders, cluster.reasons) == (ROLLED_BACK, [None])
+    assert (result.interrupted, result.verified) == (True, False)
+    assert number.name in result.why
+
+
+def test_a_signal_does_not_force_a_harmful_rollback():
+    fault = Fault(repair(), meanwhile=lambda _: signal.raise_signal(signal.SIGTERM))
+    cluster, result = carry_out(fault, prediction=HARMFUL_ROLLBACK)
+    assert (cluster.orders, result.verified) == (KEPT, False)
+
+
+def test_a_signal_does_not_interrupt_a_rollback():
+    cluster = FakeCluster([Fault(repair(), helps=False)])
+    order = cluster.order
+
+    def with_signal(verb, *arguments):
+        if verb == "roll back":
+            signal.raise_signal(signal.SIGTERM)
+        return order(verb, *arguments)
+
+    cluster.order = with_signal
+    assert job_run(cluster, repair()).carry_out(ask=False).state is Status.UNDONE
+
+
+RISKY = repair(cuts_off=True)
+
+
+@table(
+    "fault, scope, ask, answers, expected",
+    {
+        "confirmed": (Fault(RISKY), Scope.NODE, True, [True], KEPT),
+        "not confirmed": (Fault(RISKY), Scope.NODE, True, [False], ROLLED_BACK),
+        "with --yes": (Fault(RISKY), Scope.NODE, False, [], KEPT),
+        "over ssh, which proves the connection": (Fault(RISKY), Scope.CLUSTER, True, [], KEPT),
+        "without that risk": (Fault(repair()), Scope.NODE, True, [], KEPT),
+        "it does not help": (Fault(RISKY, helps=False), Scope.NODE, True, [], ROLLED_BACK),
+        "it was not applied": (
+            Fault(RISKY, answers={"apply": Status.UNCHANGED}),
+            Scope.NODE,
+            True,
+            [],
+            ["apply a"],
+        ),
+    },
+)
+def test_a_repair_that_could_cut_the_connection(fault, scope, ask, answers, expected):
+    cluster, operator = FakeCluster([fault]), FakeOperator(*answers)
+    result = job_run(cluster, fault.job, operator, scope).carry_out(ask=ask)
+    assert (cluster.orders, operator.answers) == (expected, [])
+    assert result.verified == (expected == KEPT)
+    assert bool(result.why) == (expected != KEPT)
+    assert (None in cluster.reasons) == (answers == [False])
+
+
+def test_a_repair_with_a_timer_is_confirmed_before_the_losses_are_measured():
+    cluster, result = carry_out(Fault(RISKY, losses=(OUTAGE,)))
+    assert (cluster.orders, result.worse, result.verified) == (KEPT, (OUTAGE.text,), False)
+
+
+@table(
+    "job, limit",
+    {"a repair": (repair(), repair().work.settle), "a rollout": (rollout(), SETTLE_SECONDS)},
+)
+@pytest.mark.parametrize("is_reacting", [True, False])
+def test_the_verification_waits_while_the_cluster_reacts(job, limit, is_reacting, clock):
+    _, result = carry_out(Fault(job), is_reacting=is_reacting)
+    assert result.verified
+    assert (clock.elapsed >= limit) == is_reacting
+
+
+@table(
+    "direction, answer, losses, verified",
+    {
+        "finished": (RunState.RUNNING, RunState.DONE, (), True),
+        "finished with an outage": (RunState.RUNNING, RunState.DONE, (OUTAGE,), False),
+        "rolled back instead": (RunState.RUNNING, RunState.UNDONE, (), False),
+        "interrupted again": (RunState.RUNNING, RunState.RUNNING, (), False),
+        "refused": (RunState.RUNNING, RunState.REFUSED, (), False),
+        "undone": (RunState.UNDOING, RunState.UNDONE, (), True),
+        "undone with an outage": (RunState.UNDOING, RunState.UNDONE, (OUTAGE,), False),
+        "stuck in its undo": (RunState.UNDOING, RunState.STUCK, (), False),
+    },
+)
+def test_a_resumed_run_must_reach_its_own_goal(direction, answer, losses, verified):
+    cluster, run = FakeCluster(answer=answer, losses=losses), stored_run(direction)
+    result = job_run(cluster, rollout()).resume(run)
+    assert (cluster.orders, cluster.approvals) == (
+        [f"resume {run.identity}"],
+        [Approval(Disruption.RELOAD)],
+    )
+    assert (result.job, result.state, result.verified) == (rollout(), answer, verified)
+    assert result.worse == tuple(loss.text for loss in losses)
+    # Its findings were not checked.
+    assert "verified" not in next(result_lines(result, ""))
