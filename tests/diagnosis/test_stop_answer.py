@@ -5,16 +5,19 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
+from hadoctor.condition import Condition
+from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis import stop
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan, plan_stop
 from hadoctor.diagnosis.takeover import ExaminedNode, ResourceChange
 from hadoctor.facts import Facts
-from hadoctor.facts.node.applications import Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.applications import Drbd, DrbdPeer, DrbdResource, Readiness
 from hadoctor.facts.node.cluster import ResourceState
 from hadoctor.facts.node.fencing import SbdDisk, SbdDisks
 from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
 from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.facts.node.shell import Shell
+from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.scheduler.moves import ActiveNodes, DownResource
 from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.plan.stop import Handover
@@ -46,12 +49,18 @@ def facts_of(known):
     return Facts({type(fact): fact for fact in known})
 
 
+def examined_node(name, known):
+    findings = tuple(item for item in known if isinstance(item, Reported))
+    return ExaminedNode(name, facts_of(item for item in known if item not in findings), findings)
+
+
 @pytest.fixture
 def ask(monkeypatch):
-    """`on` has the facts of examined nodes. `ask.quorate` is what the scheduler was told last."""
+    """`on` has the facts and findings of nodes. `ask.quorate` is what the scheduler was told last."""
 
     def run(state, nodes, *known, crm="", on=None, live=False, handover=IDLE, in_corosync=""):
-        def predict(*_, quorate):
+        def predict(scheduler, situation, predicted, leaving, *, quorate):
+            assert (predicted.dc, leaving) == (state.dc, tuple(nodes.split()))
             run.quorate = quorate
             return handover
 
@@ -62,7 +71,7 @@ def ask(monkeypatch):
             for name in in_corosync.split()
         )
         situation = Situation(pacemaker, f"<cib><status>{states}</status></cib>".encode())
-        examined = {name: ExaminedNode(name, facts_of(own)) for name, own in (on or {}).items()}
+        examined = {name: examined_node(name, own) for name, own in (on or {}).items()}
         facts = facts_of([state, *known])
         whole = ExaminedCluster(situation, state, facts, examined, Shell.CRM, live, ("--all",))
         return plan_stop(None, whole, nodes.split())
@@ -350,6 +359,56 @@ def test_the_reason_for_not_asking_a_replica_is_shown(ask, row):
     plan = ask(cluster(3), "n1", reports, crm=crm, handover=handover)
     assert plan.answer is MOVES
     assert ("a rule chooses" in str(plan.unchecked)) is shown
+
+
+def finding(severity=Severity.ERROR, **fields):
+    return Reported("RUN440", "", severity, Finding("what was found", None, **fields))
+
+
+@table(
+    {
+        "corosync hangs": (NO, Severity.ERROR, Condition.COROSYNC_HANGS),
+        "Pacemaker fails": (NO, Severity.ERROR, Condition.PACEMAKER_FAILING),
+        "Pacemaker hangs": (NO, Severity.ERROR, Condition.PACEMAKER_HANGS),
+        "the ring is unstable": (NO, Severity.ERROR, Condition.RING_UNSTABLE),
+        "only a warning": (YES, Severity.WARNING, Condition.RING_UNSTABLE),
+        "an error outside the stack": (YES, Severity.ERROR, Condition.DIVERGING),
+    }
+)
+@pytest.mark.parametrize("node", ["n1", "n2"], ids=["it leaves", "it stays"])
+def test_a_failing_stack_is_a_no(ask, row, node):
+    answer, severity, condition = row
+    on = {node: [finding(severity, shows=condition)]}
+    assert ask(cluster(3), "n1", on=on).answer is answer
+
+
+WEB = "primitive web ocf:pacemaker:Dummy\n"
+WEB_MOVES = IDLE._replace(before={"web": ActiveNodes(("n1",))}, after={"web": ActiveNodes(("n2",))})
+
+
+def short_timeout(resource, is_cut_down):
+    return finding(Severity.WARNING, data=ShortStopTimeout((resource,), is_cut_down))
+
+
+@table(
+    {
+        "nothing": (MOVES, []),
+        "a busy mount": (UNKNOWN, [Readiness(mount_users={"web": ("backup.service",)})]),
+        "a stop timeout was cut down": (UNKNOWN, [short_timeout("web", True)]),
+        "it is only short": (MOVES, [short_timeout("web", False)]),
+        "that resource stays": (MOVES, [short_timeout("db", True)]),
+        "one of two moves": (UNKNOWN, [short_timeout("db", True), short_timeout("web", True)]),
+    }
+)
+def test_a_sign_that_a_stop_may_fail(ask, row):
+    assert ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES, on={"n1": row[1]}).answer is row[0]
+
+
+def test_a_move_begins_with_a_standby_that_a_staying_node_ends(ask):
+    plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
+    assert plan.stop_commands[0] == ("crm node standby n1", "")
+    assert ("crm node online n1", "n2") in plan.return_commands
+    assert "--wait" in plan.return_commands[-1].command
 
 
 CONTINUES, MOVE = ResourceChange("a", "continue"), ResourceChange("b", "move")

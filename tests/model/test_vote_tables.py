@@ -81,11 +81,11 @@ def test_only_votequorum_counts_votes(provider, counts):
     assert conf(2, provider=provider).votes.uses_votequorum is counts
 
 
-@pytest.mark.parametrize(("target", "nodes"), [("2.4", 1), ("3.0", 2)])
-def test_corosync_2_only_counts_nodes_with_ring0_addr(target, nodes):
-    text = "nodelist {\nnode {\nring0_addr: a\n}\nnode {\nname: b\nring1_addr: c\n}\n}\n"
+@pytest.mark.parametrize(("target", "counted"), [("2.4", (1, 3)), ("3.0", (2, 4))])
+def test_corosync_2_only_counts_nodes_with_ring0_addr(target, counted):
+    text = "nodelist {\nnode {\nring0_addr: a\nquorum_votes: 3\n}\nnode {\nname: b\nring1_addr: c\n}\n}\n"
     votes = read(text, TARGETS[target]).votes
-    assert (votes.nodes, votes.node_votes) == (nodes, nodes)
+    assert (votes.nodes, votes.node_votes) == counted
 
 
 @table(

@@ -22,7 +22,9 @@ def remaining(state, stop, *known, in_corosync=()):
 def answer(*arguments, **options):
     quorum = remaining(*arguments, **options)
     if isinstance(quorum, Unknown):
+        assert quorum.why
         return UNKNOWN
+    assert quorum.votes
     return {True: HOLDS, False: LOST}[quorum.quorate]
 
 
