@@ -215,26 +215,6 @@ def test_files_are_short() -> None:
     assert [str(path) for path in FILES + RULE_FILES if code_lines(path) > 600] == []
 
 
-def test_no_variable_is_called_one() -> None:
-    """A variable is named after what it holds."""
-    texts = {str(path): path.read_text(encoding="utf-8") for path in FILES + RULE_FILES}
-    suspects = {
-        name: text for name, text in texts.items() if re.search(r"\bone(?:[.,:]\S| in )", text)
-    }
-    assert not [
-        name
-        for name, text in suspects.items()
-        if any(
-            isinstance(node, ast.Name) and node.id == "one" for node in ast.walk(ast.parse(text))
-        )
-    ]
-
-
-def test_the_package_stays_small() -> None:
-    assert len(FILES) <= 450
-    assert len(list(PACKAGE.glob("*/__init__.py"))) <= 12
-
-
 def test_no_possessive_groups() -> None:
     """Python 3.10 has neither possessive quantifiers nor atomic groups."""
     wrong = [

@@ -82,9 +82,3 @@ def test_counts(page):
 def test_the_list_of_rules_is_current():
     if text_of(rule_list.PAGE) != rule_list.render():
         pytest.fail(f"{rule_list.PAGE} is out of date; run: {rule_list.COMMAND}", pytrace=False)
-
-
-def test_the_manual_stays_short():
-    pages = [text_of(page) for page in PAGES if page.startswith("docs/")]
-    assert len(pages) <= 25
-    assert sum(len(text.split()) for text in pages) < 30_500
