@@ -32,6 +32,12 @@ def port(name: str, link: int) -> str:
     return f"{name}e{link}"
 
 
+def mac(address: str) -> str:
+    """The MAC address of the interface with this IPv4 address. If it changed at a reboot, the other nodes
+    would send their packets to the old one until their ARP caches expire."""
+    return "02:00:" + ":".join(f"{int(part):02x}" for part in address.split("."))
+
+
 def switch(plan: Plan) -> None:
     """Create the bridges. The first one also has the addresses of the time servers."""
     commands = ["link set lo up"]
@@ -52,7 +58,8 @@ def plug(plan: Plan, name: str, net: Path) -> None:
     inside = ["link set lo up"]
     for link in range(plan.links):
         outside += [
-            f"link add {port(name, link)} type veth peer name eth{link} netns {net}",
+            f"link add {port(name, link)} type veth"
+            f" peer name eth{link} address {mac(four(name, link))} netns {net}",
             f"link set {port(name, link)} master br{link} up",
         ]
         inside.append(f"address add {four(name, link)}/24 brd + dev eth{link}")
