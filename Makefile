@@ -1,6 +1,11 @@
-# make demo   install hadoctor into .venv and answer the five questions of the README
-# make quick  run the tests that need neither root nor the real programs, in less than a minute
-# make test   install what the tests need and run them all
+# make demo           install hadoctor into .venv and answer the five questions of the README
+# make quick          run the tests that need no real program and start no process
+# make test           lint, check types, and run every test that needs no cluster, and the tutorial on a real one
+# make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
+# make lab LAB=all    run every test; this takes hours, and TESTS=FILE... runs a part
+# make mutants        measure the tests of the code that guards against harm
+#
+# Each target installs what it needs. tests/README.md describes the marks that choose the tests.
 
 # The system's Python, if it is new enough and can create a venv: it is the one that nodes have, and distributions
 # optimize their builds.
@@ -9,19 +14,23 @@ PYTHON ?= $(shell /usr/bin/python3 $(SUITABLE) 2>/dev/null && echo /usr/bin/pyth
 VENV := .venv
 BIN := $(VENV)/bin
 # The programs that hadoctor is tested and measured against.
-PACKAGES := corosync corosync-qdevice corosync-qnetd pacemaker pacemaker-cli-utils crmsh pcs sbd \
+PACKAGES := corosync pacemaker pacemaker-cli-utils crmsh pcs sbd \
 	resource-agents fence-agents python3-lxml libxml2-utils chrony nftables iptables ufw firewalld \
 	dbus openssh-server ethtool iproute2 util-linux procps iputils-ping iputils-arping sudo \
 	openssh-client systemd mmdebstrap debian-archive-keyring chromium chromium-driver rpm zsh fish mandoc neovim \
 	ansible-core redis-server prometheus
-COMMANDS := corosync corosync-qdevice corosync-qnetd crm crm_verify crm_simulate pcs sbd fence_apc \
+COMMANDS := corosync crm crm_verify crm_simulate pcs sbd fence_apc \
 	xmllint chronyd nft iptables ufw firewall-cmd sshd ethtool ip nsenter pgrep ping arping sudo ssh systemctl \
 	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server promtool
+# Only the lab needs these. QEMU boots a kernel for the exhaustive tests of watchdogs.
+ALL := $(filter all,$(LAB))
+LAB_PACKAGES := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86)
+LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
 # Packages that conflict with ufw, so they are only unpacked on nodes of the lab.
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent
 
-.PHONY: demo quick test test-python lint lab packages bench programs old-python stack services bytecode clean
+.PHONY: demo quick test test-python lint lab packages bench programs lab-programs old-python stack services bytecode clean
 
 demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
@@ -30,16 +39,23 @@ demo: $(BIN)/hadoctor
 # the time of each start.
 COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules tests
 
+# A file is never split, as its tests share clusters and oracles.
+PYTEST := $(BIN)/python -m pytest --dist loadfile --durations 20
+
 quick: $(VENV)/.dev
-	PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest -n auto --dist loadfile -m "not real and not slow"
+	PYTHONDONTWRITEBYTECODE= $(PYTEST) -n auto -m "not real and not lab" $(TESTS)
 
-# Three workers mostly wait for clusters while the fourth computes: see tests/scheduling.py.
-WORKERS ?= 4
-PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist loadfile --durations 20
-
+# Tests often wait for a real program, so two cores have work for more than two workers.
 test:
-	@$(MAKE) --no-print-directory -j 3 lint stack services bytecode
-	$(PYTEST)
+	@$(MAKE) --no-print-directory -j 3 lint stack bytecode
+	$(PYTEST) -n $(or $(WORKERS),3) -m "not lab" $(TESTS)
+
+# STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
+lab:
+	@test "$(LAB)" = "$(ALL)" || { echo "LAB must be 'all' or unset, not '$(LAB)'"; exit 2; }
+	@$(MAKE) --no-print-directory -j 3 stack services bytecode
+	$(PYTEST) -n $(or $(WORKERS),4) $(if $(ALL),--check-pastes,-m "lab and not exhaustive") \
+		$(or $(TESTS),$(if $(ALL),$(if $(STACK),tests/lab),tests/lab))
 
 # pytest has its own bytecode for the tests. Without it, each worker would spend half of its start on compiling them.
 bytecode: $(VENV)/.dev
@@ -47,22 +63,17 @@ bytecode: $(VENV)/.dev
 	@# The workers report any error.
 	PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
 
-# All tests except the lab's on another Python, in an environment of its own: make test-python PYTHON=python3.10
+# The tests of `make test` on another Python, in an environment of its own: make test-python PYTHON=python3.10
 test-python: OTHER = build/venv-$(shell $(PYTHON) -c 'import platform; print(platform.python_version())')
 test-python: stack
 	@$(MAKE) --no-print-directory VENV=$(OTHER) $(OTHER)/.dev
 	$(subst $(BIN),$(OTHER)/bin,$(COMPILE))
-	$(OTHER)/bin/python -m pytest -n auto --dist loadfile --ignore tests/lab $(TESTS)
+	$(OTHER)/bin/python -m pytest -n auto --dist loadfile -m "not lab" $(TESTS)
 
 lint: $(VENV)/.dev
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
-
-# The tests with every repetition: all faults and repairs, and more generated input. `make test` tries one of each
-# kind. TESTS=tests/lab runs fewer; STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
-lab: stack services bytecode
-	LAB=all $(PYTEST) $(or $(TESTS),$(if $(STACK),tests/lab))
 
 # The .deb, the .rpm, hadoctor.pyz and the web pages: see docs/install.md.
 RELEASE ?= 1
@@ -79,7 +90,7 @@ mutants: $(VENV)/.dev
 	$(COMPILE)
 	$(BIN)/python -m tests.mutants $(MODULES) --tests $(TESTS) $(if $(SURVIVORS),--survivors)
 
-bench: programs $(VENV)/.dev
+bench: lab-programs $(VENV)/.dev
 	$(BIN)/python -m bench
 
 # Without Debian's python3-venv this fails halfway, and the next run would take the remains for an environment.
@@ -114,6 +125,10 @@ programs:
 		case "$$missing " in *" redis-server "*) systemctl disable --quiet redis-server;; esac && \
 		case "$$missing " in *" promtool "*) systemctl disable --quiet prometheus;; esac; \
 	else echo "not installed:$$missing; the tests that need them will be skipped"; fi
+
+# One after the other, as apt has a lock.
+lab-programs: programs
+	@$(MAKE) --no-print-directory programs PACKAGES="$(LAB_PACKAGES)" COMMANDS="$(LAB_COMMANDS)"
 	@mkdir -p $(DEBIAN); cd $(DEBIAN); for name in $(ASIDE); do \
 		ls $${name}_*.deb >/dev/null 2>&1 || ! command -v apt-get >/dev/null || \
 		apt-get download -qq $$name || echo "not fetched: $$name"; done
@@ -133,7 +148,7 @@ stack: programs old-python
 	else echo "$(or $(STACK),debian13) needs root and mmdebstrap; its tests will be skipped"; fi
 
 # Installs web servers and databases into the same cache. Only the lab's nodes see them: see tests/lab/service_layer.py.
-services: programs $(VENV)/.dev
+services: lab-programs $(VENV)/.dev
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ -e /dev/loop-control ]; then \
 		$(BIN)/python -m tests.lab.service_layer; \
 	else echo "the services need root, apt and loop devices; their tests will be skipped"; fi

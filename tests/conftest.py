@@ -5,20 +5,15 @@ from __future__ import annotations
 import gc
 import os
 import signal
-from collections import Counter
 from collections.abc import Iterator
-from inspect import signature
-from itertools import filterfalse
-from pathlib import Path
 
 import pytest
 from hypothesis import settings
 from hypothesis.internal.conjecture import providers
 
 from hadoctor.model.pacemaker.services import set_site_services
-from tests import quick
-from tests.extent import EVERYTHING, only_with_all, rounds
-from tests.left_to_lab import left_to_lab
+from tests.generated import rounds
+from tests.no_process import pytest_runtest_call, pytest_runtest_setup  # noqa: F401 hooks
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
 from tests.remembered import remembered_scheduler  # noqa: F401 pytest finds fixtures by name
 from tests.required import require
@@ -30,7 +25,7 @@ from tests.stacks.stack import HOST, Stack
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
 
 # CI uses fixed examples, so that failures come from the change; elsewhere every run tries new ones.
-settings.register_profile("tests", max_examples=rounds(40, with_all=100), deadline=None)
+settings.register_profile("tests", max_examples=rounds(40), deadline=None)
 settings.register_profile("ci", settings.get_profile("tests"), derandomize=True)
 settings.load_profile("ci" if os.environ.get("CI") else "tests")
 if os.environ.get("CI"):
@@ -57,10 +52,12 @@ for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
         signal.signal(number, lambda *_: None)
 
 
-def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Reading thousands of tests only to leave them out would take a tenth of that time."""
-    left_out = config.getoption("markexpr") == quick.MARKS and quick.marks(collection_path)
-    return True if left_out else None
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--check-pastes",
+        action="store_true",
+        help="During each fault of the lab, also diagnose the logs that somebody would paste.",
+    )
 
 
 @pytest.fixture(autouse=True)
@@ -99,27 +96,5 @@ def pytest_sessionfinish() -> None:
     gc.freeze()
 
 
-def _repetitions(items: list[pytest.Item]) -> Iterator[pytest.Item]:
-    """The tests that a further stack only repeats with LAB=all: three out of four in each file. A
-    test that has `each_stack` as a parameter always runs on each. The lab has a list of its own."""
-    seen: Counter[Path] = Counter()
-    for item in items:
-        if selection.stack_of(item) in (HOST, selection.stacks()[0]) or "lab" in item.fixturenames:
-            continue
-        if "each_stack" not in signature(item.function).parameters:
-            if seen[item.path] % 4 and not EVERYTHING:
-                yield item
-            seen[item.path] += 1
-
-
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    left_out = {*filterfalse(selection.selected, items), *_repetitions(items)}
-    if config.getoption("markexpr") == quick.MARKS:
-        left_out.update(quick.further_cases(items))
-    config.hook.pytest_deselected(items=list(left_out))
-    items[:] = [one for one in items if one not in left_out]
-    for item in left_to_lab(items):
-        item.add_marker(only_with_all)
-    for item in items:
-        for mark in quick.marks(item.path) + ["real"] * ("each_stack" in item.fixturenames):
-            item.add_marker(mark)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    items[:] = filter(selection.is_meant_for_its_stack, items)

@@ -97,7 +97,6 @@ def values() -> dict[str, list]:
     return api_shape.values_by_path()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("release", SHAPES)
 def test_the_interface_keeps_its_shape(release: str, values: dict[str, list]) -> None:
     shape = json.loads((api_shape.FIXTURES / SHAPES[release]).read_text())

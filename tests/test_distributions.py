@@ -40,6 +40,7 @@ def told(*node, **changes):
     return {one.code for one in looked.report.findings}, "\n".join(lines)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "wanted", "foreign"),
     [
@@ -67,6 +68,7 @@ def test_a_healthy_node_without_chrony_and_with_automatic_updates(name, wanted, 
     assert [code for code in codes if code.startswith(("RUN", "FW"))] == []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "folder"), [("rhel", "sysconfig"), ("sles", "sysconfig"), ("ubuntu", "default")]
 )
@@ -75,17 +77,20 @@ def test_the_settings_of_corosync_are_judged(name, folder) -> None:
     assert "SYS001" in codes
 
 
+@pytest.mark.real
 def test_suse_maintains_corosync_2() -> None:
     assert "SYS004" not in told("sles")[0]
     assert "SYS004" in told("sles", files={"/etc/os-release": "ID=sles\nVERSION_ID=12.5\n"})[0]
 
 
+@pytest.mark.real
 def test_corosync_2_already_uses_its_key_with_udpu() -> None:
     _, text = told("sles")
     assert "-    expected_votes: 3" in text
     assert "corosync-keygen" not in text
 
 
+@pytest.mark.real
 def test_automatic_updates_of_suse() -> None:
     off = {"/etc/sysconfig/automatic_online_update": 'AOU_ENABLE_CRONJOB="false"'}
     assert upgrades(Constructed("sles", files=off)).program == ""
@@ -123,6 +128,7 @@ def test_derivatives_and_unknown_distributions() -> None:
     ]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "state", ["sound", "blocked", "device", "hanging", "killed", "partition", "waiting"]
 )
@@ -132,6 +138,7 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
     assert not codes & {"RUN130", "RUN131"}
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("changes", "wanted"),
     [

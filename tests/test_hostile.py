@@ -10,8 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.extent import EVERYTHING, every_nth
-
 N = 20_000
 TEXTS = {
     "braces": b"totem {\n" + b"{" * 40 * N,
@@ -34,8 +32,6 @@ TEXTS = {
     "members": b"totem {\ninterface {\n" + b"member {\nmemberaddr: 10.0.0.1\n}\n" * N + b"}\n}\n",
     "keys": b"totem {\n" + b"".join(b"k%d: 1\n" % n for n in range(N)) + b"}\n",
 }
-ALIKE = ("braces", "open", "close", "subsystems", "members", "keys", "nul")
-"""Other texts have nesting, many sections, many unknown keys and a long line, too."""
 
 
 def limited() -> None:
@@ -44,14 +40,9 @@ def limited() -> None:
     resource.setrlimit(resource.RLIMIT_CPU, (60, 60))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("name", "target"),
-    [
-        *((name, "3.1") for name in TEXTS if EVERYTHING or name not in ALIKE),
-        *((name, "2.4") for name in every_nth(9, TEXTS)),
-    ],
-)
+@pytest.mark.real
+@pytest.mark.parametrize("name", TEXTS)
+@pytest.mark.parametrize("target", ["3.1", "2.4"])
 def test_an_answer(name: str, target: str, tmp_path: Path) -> None:
     file = tmp_path / "corosync.conf"
     file.write_bytes(TEXTS[name])

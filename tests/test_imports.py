@@ -1,10 +1,8 @@
-"""Benchmarks and the tests behind LAB=all run rarely, so a rename must not break them unnoticed."""
+"""Benchmarks and the exhaustive tests run rarely, so a rename must not break them unnoticed."""
 
 import ast
 import importlib
 from pathlib import Path
-
-import pytest
 
 ROOT = Path(__file__).parents[1]
 
@@ -18,7 +16,6 @@ def exists(module, name):
         return False
 
 
-@pytest.mark.slow
 def test_what_the_lab_and_the_benchmarks_import_exists():
     missing = [
         f"{path.relative_to(ROOT)}: {statement.module}.{alias.name}"

@@ -38,7 +38,7 @@ def test_the_readme_asks_the_five_questions() -> None:
     assert list(commands) == ["check", "diagnose", "history", "why", "plan"]
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_the_demo() -> None:
     """With the environment of this run, as `make test` has installed it by the same recipe."""
     programs = Path(sys.executable).parent

@@ -40,6 +40,7 @@ def test_streamed_lines_are_those_of_the_report(cli):
     )
 
 
+@pytest.mark.real
 def test_json_lines_arrive_before_the_run_ends(cli):
     """A site rule ends the process at the second file."""
     end = "    if corosync.source.name.startswith('b'): __import__('os')._exit(9)\n"
@@ -68,6 +69,7 @@ def test_the_gitlab_job(cli, monkeypatch):
     assert marks[0] == marks[1]
 
 
+@pytest.mark.real
 def test_the_github_action(cli, tmp_path):
     put("my cluster/corosync.conf", BAD.read_text())
     Path("hadoctor").symlink_to(sys.prefix)

@@ -106,7 +106,7 @@ def test_passwords_leave_no_trace():
 
 
 def test_comments_bring_nothing_back():
-    for path in sorted(CORPUS.glob("*.conf"))[::5]:
+    for path in sorted(CORPUS.glob("*.conf")):
         data = path.read_bytes()
         before = hadoctor.check(text=data, name="a/corosync.conf")
         after = hadoctor.check(text=b"# new\n\n" + data, name="b/corosync.conf")

@@ -30,6 +30,7 @@ def hadoctor(
     )
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("streams", "code"), [(">/dev/full", 2), (">&-", 1), ("2>&-", 1), ("<&- >&- 2>&-", 1)]
 )
@@ -77,6 +78,7 @@ def test_exit_codes(arguments: list[str | Path], code: int) -> None:
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.real
 def test_standard_input_has_a_name() -> None:
     done = hadoctor(
         "check", "-", "--stdin-name", "a/b.conf", "--format", "brief", stdin=BAD.read_bytes()
@@ -84,6 +86,7 @@ def test_standard_input_has_a_name() -> None:
     assert done.stdout.startswith(b"a/b.conf:")
 
 
+@pytest.mark.real
 def test_several_outputs(tmp_path: Path) -> None:
     file = tmp_path / "report.json"
     done = hadoctor("check", BAD, "--format", "brief", "--output", f"json={file}")
@@ -91,6 +94,7 @@ def test_several_outputs(tmp_path: Path) -> None:
     assert len(report["findings"]) == len(done.stdout.splitlines())
 
 
+@pytest.mark.real
 def test_a_folder_is_searched(tmp_path: Path) -> None:
     (tmp_path / "a").mkdir()
     (tmp_path / "a" / "corosync.conf").write_bytes(BAD.read_bytes())
@@ -101,6 +105,7 @@ def test_a_folder_is_searched(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.real
 def test_a_file_counts_once(tmp_path: Path) -> None:
     file = tmp_path / "corosync.conf"
     file.write_bytes(BAD.read_bytes())
@@ -110,6 +115,7 @@ def test_a_file_counts_once(tmp_path: Path) -> None:
     assert again.stdout == alone.stdout
 
 
+@pytest.mark.real
 def test_a_language_is_known_by_its_text(tmp_path: Path) -> None:
     crm, cib, other = tmp_path / "a", tmp_path / "b", tmp_path / "c"
     crm.write_text("primitive a ocf:heartbeat:Dummy\nproperty stonith-enabled=false\n")
@@ -122,6 +128,7 @@ def test_a_language_is_known_by_its_text(tmp_path: Path) -> None:
     assert "not a CIB" in inputs[2]["error"]
 
 
+@pytest.mark.real
 def test_a_closed_pipe_is_no_error(tmp_path: Path) -> None:
     command = f"{sys.executable} -m hadoctor check {CORPUS} | head -n 1"
     done = subprocess.run(["bash", "-c", command], capture_output=True, timeout=120)
@@ -129,6 +136,7 @@ def test_a_closed_pipe_is_no_error(tmp_path: Path) -> None:
     assert b"Broken" not in done.stderr
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("format_", ["human", "json-lines"])
 def test_a_closed_pipe_changes_neither_the_exit_code_nor_other_outputs(format_, tmp_path) -> None:
     reader, writer = os.pipe()
@@ -141,6 +149,7 @@ def test_a_closed_pipe_changes_neither_the_exit_code_nor_other_outputs(format_, 
     assert json.loads(report.read_text())["findings"]
 
 
+@pytest.mark.real
 def test_names_of_files_may_be_odd(tmp_path: Path) -> None:
     file = tmp_path / "corosync\x1b[2J\udcff.conf"
     try:
@@ -167,6 +176,7 @@ def with_closed(path: Path, *arguments: str | Path) -> subprocess.CompletedProce
     return done
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("closed", ["corosync", "corosync/corosync.conf"])
 @pytest.mark.parametrize("given", ["", "corosync", "corosync/corosync.conf"])
 def test_what_may_not_be_read_is_not_called_missing(

@@ -30,6 +30,7 @@ def completed(line: str) -> list[str]:
     return done.stdout.split()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("line", "offered"),
     [

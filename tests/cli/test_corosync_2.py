@@ -54,6 +54,7 @@ def findings(done):
     return {(one["code"], one["message"], one["blocks"], one["severity"]) for one in found}
 
 
+@pytest.mark.real
 def test_a_key_is_for_no_release(cli):
     subprocess.run(["git", "init", "--quiet"], check=True)
     Path("corosync.conf").write_text(OLD)

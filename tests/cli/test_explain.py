@@ -63,7 +63,7 @@ def test_near(word: str, meant: str | None) -> None:
 
 
 def test_every_word_has_a_page() -> None:
-    for word in {*corosync_words(), *pacemaker_words()} | set(list(agent_words())[::20]):
+    for word in {*corosync_words(), *pacemaker_words()} | set(agent_words()):
         assert explain_text(word).endswith("\n"), word
 
 

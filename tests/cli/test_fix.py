@@ -14,6 +14,8 @@ import pytest
 from tests.cli.test_check import hadoctor
 from tests.daemon.fixtures import CORPUS
 
+pytestmark = pytest.mark.real
+
 README = Path(__file__).parents[2] / "fixtures" / "readme"
 BROKEN = (CORPUS / "bad-quoted-number.conf").read_bytes()
 

@@ -23,7 +23,7 @@ from tests.cli.test_check import hadoctor
 from tests.collect.inputs.test_language import CIB, FACTS, FOREIGN
 from tests.daemon.fixtures import CORPUS
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.real
 
 BROKEN = (CORPUS / "bad-quoted-number.conf").read_bytes()
 FIXED = BROKEN.replace(b'version: "2"', b"version: 2")

@@ -5,7 +5,6 @@ import gzip
 import io
 import json
 import lzma
-import random
 import textwrap
 import time
 import zipfile
@@ -20,7 +19,6 @@ from hadoctor.collect.logs import read_log_files
 from hadoctor.collect.pasted.part import restored_lines
 from hadoctor.collect.pasted.split import split
 from hadoctor.facts.logs.records import parse_stamp
-from tests.extent import EVERYTHING
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 SAMPLES = FIXTURES / "forms"
@@ -141,6 +139,7 @@ def answer(done):
     return done.code, statements
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("command", "form"),
     [(name, form) for name, (*_, same, lossy) in COMMANDS.items() for form in (*same, *lossy)],
@@ -193,6 +192,7 @@ def test_findings_in_altered_texts(cli, line, code):
     assert (done.code, code in done.out) == (1, True)
 
 
+@pytest.mark.real
 def test_a_cut_configuration_is_not_passed(cli):
     Path("input").write_bytes(CUT["pager"](f"{CRM}primitive new Dummy params fake={'a' * 99}\n"))
     Path("before.crm").write_bytes(Path("input").read_bytes().replace(b">", b""))
@@ -245,15 +245,13 @@ CUT_AWAY = {"log-without-rpc-pipefs": "No such file or directory"}
 """The pastes whose fault shows only beyond column 80, each with the words that show it."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("folder", FAULTY_PASTES, ids=lambda folder: folder.name)
 def test_no_form_of_a_faulty_paste_passes(cli, folder):
     """The only exception is a cut that leaves no mark, and takes away the words that show the fault."""
     forms = {**PREFIXED, **WRAPPED, **CUT, **NARROW}
-    names = sorted(forms)
     texts = {path.name: path.read_text() for path in folder.iterdir() if path.name != "expected"}
     passed = []
-    for form in names if EVERYTHING else random.Random(folder.name).sample(names, 2):
+    for form in sorted(forms):
         for name, text in texts.items():
             Path(name).write_bytes(forms[form](text))
         if form == "cut" and (words := CUT_AWAY.get(folder.name)):

@@ -21,8 +21,6 @@ from tests.cli.test_check import with_closed
 from tests.generate.test_read import GOOD
 from tests.report.test_board import node
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 TUTORIAL = ROOT / "fixtures" / "tutorial"
 SECRET = "hush-hush-1"
@@ -54,6 +52,7 @@ def contents(folder: Path) -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in folder.iterdir()}
 
 
+@pytest.mark.real
 def test_a_new_folder(folder: Path) -> None:
     names = {path.name for path in folder.iterdir()}
     assert {"corosync.conf", "cluster.crm", "install-n1.sh", "README.md", "cluster.toml"} <= names
@@ -178,6 +177,7 @@ def test_the_description_in_its_folder(tmp_path: Path) -> None:
     assert (tmp_path / "cluster.toml").read_text().startswith("# my words")
 
 
+@pytest.mark.real
 def test_the_key(description: Path, tmp_path: Path) -> None:
     made = tmp_path / "web"
     assert generate(description, "-o", made, "--authkey").returncode == 0
@@ -322,6 +322,7 @@ def test_the_difference_to_a_node(folder: Path, tmp_path: Path) -> None:
     assert generate(folder / "cluster.toml", "--diff", root).stdout == ""
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("given", ["", "corosync.conf"])
 def test_from_a_file_that_may_not_be_read(given: str, tmp_path: Path) -> None:
     existing = tmp_path / "corosync.conf"

@@ -20,6 +20,7 @@ import pytest
 FOLDERS = sorted((Path(__file__).parents[2] / "fixtures/guides").iterdir())
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("folder", FOLDERS, ids=lambda folder: folder.name)
 def test_a_folder_gives_what_it_wants(folder, cli, tmp_path):
     lines = [line.split(": ", 1) for line in (folder / "want.txt").read_text().splitlines()]
@@ -51,6 +52,7 @@ def test_a_guide_that_repeats_a_mistake_gets_one_entry(cli):
     assert "also: PCM022" in out
 
 
+@pytest.mark.real
 def test_a_hook_does_not_repeat_a_part_of_an_error(cli):
     properties = "property stonith-enabled=false no-quorum-policy=ignore"
     Path("crm.config").write_text(f"{properties}\nprimitive web ocf:heartbeat:Dummy\n")

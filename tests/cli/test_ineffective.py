@@ -6,6 +6,8 @@ import pytest
 
 from tests.cli.test_check import BAD, GOOD, hadoctor
 
+pytestmark = pytest.mark.real
+
 TUTORIAL = GOOD.parents[2] / "tutorial"
 
 

@@ -32,6 +32,7 @@ def all_formats(cli, command):
     return done, {name: Path(f"{name}.out").read_text() for name in formats}
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "command",
     [
@@ -97,6 +98,7 @@ def test_a_plugin_that_cannot_run_says_unknown(cli, arguments):
     assert re.fullmatch(r"HADOCTOR UNKNOWN - [^|\n]{20,}\n", done.out)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("command", "code"),
     [

@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.fixtures import CORPUS
-from tests.extent import EVERYTHING, further
 from tests.packages.built import origin
 from tests.rules.fleets import conf
 
@@ -97,7 +96,7 @@ def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
     change(tmp_path / ".pre-commit-config.yaml", "--pre-commit", "--pre-commit --full")
     git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
     (tmp_path / "untracked.crm").write_text("primitive\n")
-    for name in ("README.md", *further("db/cluster.crm", "web/corosync.conf")):
+    for name in ("README.md", "db/cluster.crm", "web/corosync.conf"):
         (tmp_path / name).write_text((tmp_path / name).read_text() + "# reviewed\n")
         assert findings(git("commit", "--message", "x", name, cwd=tmp_path, code=1)) == expected
 
@@ -121,9 +120,6 @@ def test_scripts_fail_a_commit_only_with_errors(tmp_path: Path) -> None:
 
 def test_hooks_from_the_repository(origin: Path, tmp_path: Path) -> None:
     configuration = FROM_REPOSITORY.replace("/path/to/hadoctor", str(origin))
-    if not EVERYTHING:
-        # pre-commit would let pip install a clone, which tests/test_packaging.py does too.
-        configuration = re.sub(r"(?m)^( +)- id: .*", r"\g<0>\n\1  language: system", configuration)
     repository(tmp_path, configuration)
     for name in ("db/cluster.crm", "web/corosync.conf"):
         change(tmp_path / name, "\n", "\n\n")

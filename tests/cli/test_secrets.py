@@ -11,7 +11,6 @@ from hadoctor.collect.logs import fetch_logs, join_live_logs
 from hadoctor.collect.logs.hosts import ALL_TIME
 from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.machine import Machine
-from tests.extent import EVERYTHING
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/secrets"
 CIB = (FIXTURES / "known-password-in-exit-reason/cib.xml").read_text()
@@ -98,6 +97,7 @@ def test_a_message_of_a_fence_agent(shown, message):
     shown(f"diagnose {logs}")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "line",
     [
@@ -137,6 +137,7 @@ def test_a_command_in_a_playbook(shown):
     assert "cidr_netmaks" in shown("check --no-config a.yml")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("secret", [KNOWN, "password=SEK07made", "mysql -pSEK07made"])
 def test_an_exit_reason_in_a_cib(shown, secret):
     Path("cib.xml").write_text(CIB.replace(f"with {KNOWN}", f"with {secret}"))
@@ -152,6 +153,7 @@ def test_an_exit_reason_in_a_status(shown, secret):
     assert "login failed with" in shown("diagnose status.txt")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "configuration"),
     [
@@ -171,6 +173,7 @@ def test_a_password_of_the_configuration_recurs(shown, name, configuration):
     assert "no *********" in shown(f"diagnose {logs} {name}")
 
 
+@pytest.mark.real
 def test_a_password_recurs_in_a_bundle(shown):
     with tarfile.open(FIXTURES.parent / "bundles/healthy-crmsh4.tar.xz") as bundle:
         for member in filter(tarfile.TarInfo.isfile, bundle):
@@ -232,14 +235,10 @@ SOURCES = {
 COMMANDS = ["history", "why node3", "diagnose --no-config"]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("source", "command"),
-    [
-        (source, command)
-        for source in SOURCES
-        for command in COMMANDS
-        if EVERYTHING or command == "history" or source == "sos report"
-    ],
+    [(source, command) for source in SOURCES for command in COMMANDS],
 )
 def test_a_password_recurs_in_every_source(shown, source, command):
     for name, text in SOURCES[source].items():

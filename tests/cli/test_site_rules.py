@@ -43,6 +43,7 @@ def test_as_in_the_manual(cli):
     assert os.listdir("ha-rules") == [os.path.basename(FILE)]
 
 
+@pytest.mark.real
 def test_the_services_of_a_site_count_only_for_the_call_that_names_them():
     put("ha-rules/services.toml", '[web]\nagents = ["nginx"]\nunits = ["frontend"]\n')
     saved = json.loads((ROOT / "fixtures/demo/before/n1.json").read_text())

@@ -150,6 +150,7 @@ def test_a_saved_node_keeps_the_releases_that_were_not_chosen():
     assert [one.words for one in found] == ["3.0.4", "3.0", "4.4", "0.11"]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("status", [local_releases.DPKG_STATUS, "/nonexistent"])
 def test_the_installed_release_is_that_of_the_real_program(status, monkeypatch):
     require(None if shutil.which("/usr/sbin/corosync") else "corosync is not installed")

@@ -56,6 +56,7 @@ def test_what_blocks_sles_16_and_when_to_change_it(cli, sles, command):
     assert "upgrade to SLES 16: not ready" in other.err
 
 
+@pytest.mark.real
 def test_rings_become_links_that_corosync_3_accepts(cli, sles, each_stack):
     available.require()
     before = sles.read_bytes()

@@ -54,6 +54,7 @@ def read_screen(screen: int) -> bytes:
     return shown
 
 
+@pytest.mark.real
 def test_progress_goes_on_across_steps_but_not_during_a_question():
     script = """if True:
         import os, signal, time
@@ -76,6 +77,7 @@ def test_progress_goes_on_across_steps_but_not_during_a_question():
     assert (b"outer (" in before, b"outer (" in after, b"inner" in before) == (True, True, False)
 
 
+@pytest.mark.real
 def test_a_slow_check_shows_progress(tmp_path):
     os.mkfifo(slow := tmp_path / "corosync.conf")
     screen, terminal = os.openpty()
@@ -90,6 +92,7 @@ def test_a_slow_check_shows_progress(tmp_path):
     assert read_screen(screen).endswith(ERASED)
 
 
+@pytest.mark.real
 def test_progress_takes_text_literally_and_survives_a_lost_terminal():
     script = """if True:
         import sys
@@ -121,6 +124,7 @@ def test_a_prompt_is_wrapped_between_words(monkeypatch):
     )
 
 
+@pytest.mark.real
 def test_an_error_is_wrapped_between_words_only_on_a_terminal():
     command = [sys.executable, "-m", "hadoctor", "check", "--select", "ZZZ9", BAD]
     env = os.environ | {"TERM": "xterm", "COLUMNS": "30"}
@@ -133,6 +137,7 @@ def test_an_error_is_wrapped_between_words_only_on_a_terminal():
     assert shown.split() == piped.split()
 
 
+@pytest.mark.real
 def test_a_wrapped_command_can_still_be_pasted():
     text = wrap_text("to undo it: hadoctor undo --on first-node,second-node --stop-cluster lab", 40)
     assert text.count("\n") > 0

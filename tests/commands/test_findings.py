@@ -41,6 +41,7 @@ def printed(rule, example, folder, rename):
         yield from [found.fix.title] if found.fix else []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("rule", all_rules(), ids=lambda rule: rule.code)
 def test_names_stay_names(rule, tmp_path):
     for example in examples(rule, "Bad"):

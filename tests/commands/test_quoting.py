@@ -20,6 +20,7 @@ NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit
 ODD = "x$(hit) 'y"
 
 
+@pytest.mark.real
 @settings(max_examples=50, deadline=None)
 @given(NAMES)
 def test_a_name_is_one_word(name):
@@ -29,6 +30,7 @@ def test_a_name_is_one_word(name):
     assert started(command) == [["show", name], ["ssh", "--", f"root@{name}"], ["show", name]]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "name", ["$(hit) passwd=x' $(hit) '", "passwd='\"x' $(hit)", "passwd=a'b c"]
 )
@@ -49,11 +51,13 @@ def test_a_name_is_not_an_option():
     assert sh("systemctl stop -- {}", "-.mount") == "systemctl stop -- -.mount"
 
 
+@pytest.mark.real
 def test_scp_reaches_an_ipv6_address():
     nodes = ["fd00::1"]
     assert started(on_each(nodes, send(nodes, "/k"))) == [["scp", "-p", "/k", "root@[fd00::1]:/k"]]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("copy", [send(["n1"], ODD), fetch(["n1"], ODD, ODD)])
 def test_scp_gets_no_unusual_path(copy):
     programs = started(on_each(["n1"], copy))
@@ -61,6 +65,7 @@ def test_scp_gets_no_unusual_path(copy):
     assert not {"scp", "hit"} & {one[0] for one in programs}
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("shell", Shell)
 def test_crm_gets_no_unusual_name(shell):
     assert started(shell.standby(ODD)) == [["crm_standby", "--node", ODD, "--update", "on"]]

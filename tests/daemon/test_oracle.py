@@ -7,24 +7,19 @@ from typing import Any
 
 import pytest
 
-from tests.extent import every_nth
-
 from .addresses import first_local, local_addresses
 from .fixtures import CORPUS, HOSTS, oracle, pool
 from .oracle import Oracle, Started, Verdict
 from .pool import Pool
 
 __all__ = ["oracle", "pool"]
+pytestmark = pytest.mark.real
 
 RECORDED: dict[str, dict[str, Any]] = {
     record["file"]: record
     for record in map(json.loads, (CORPUS / "verdicts.jsonl").read_text().splitlines())
 }
 ACCEPTED = [name for name, record in RECORDED.items() if record["accepted"]]
-STARTED = [
-    *every_nth(12, (name for name in ACCEPTED if RECORDED[name]["started"])),
-    *(name for name in ACCEPTED if not RECORDED[name]["started"]),
-]
 DATA = {name: (CORPUS / name).read_bytes() for name in RECORDED}
 # Recorded with four lines appended to the file.
 LINE_SHIFTED = {"bad-unclosed-last.conf": (":47:", ":43:")}
@@ -38,8 +33,8 @@ def tested(pool: Pool) -> dict[str, Verdict]:
 
 @pytest.fixture(scope="module")
 def started(pool: Pool) -> dict[str, Started]:
-    cases = [(DATA[name], first_local(DATA[name], HOSTS)) for name in STARTED]
-    return dict(zip(STARTED, pool.start_many(cases), strict=True))
+    cases = [(DATA[name], first_local(DATA[name], HOSTS)) for name in ACCEPTED]
+    return dict(zip(ACCEPTED, pool.start_many(cases), strict=True))
 
 
 @pytest.mark.parametrize("name", RECORDED)
@@ -50,7 +45,7 @@ def test_repeats_recorded_verdict(name: str, tested: dict[str, Verdict]) -> None
     assert tested[name] == Verdict(record["accepted"], record["rc"], expected)
 
 
-@pytest.mark.parametrize("name", STARTED)
+@pytest.mark.parametrize("name", ACCEPTED)
 def test_repeats_recorded_start(name: str, started: dict[str, Started]) -> None:
     record = RECORDED[name]
     answer = started[name]

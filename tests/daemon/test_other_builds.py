@@ -27,6 +27,7 @@ def build(request: pytest.FixtureRequest) -> Iterator[tuple[Pool, Records]]:
         yield pool, [json.loads(line) for line in recorded.splitlines()]
 
 
+@pytest.mark.real
 def test_repeats_recorded_verdicts(build: tuple[Pool, Records]) -> None:
     pool, records = build
     files = [(CORPUS / record["file"]).read_bytes() for record in records]
@@ -35,6 +36,7 @@ def test_repeats_recorded_verdicts(build: tuple[Pool, Records]) -> None:
         assert (answer.accepted, answer.rc) == (record["accepted"], record["rc"]), record["file"]
 
 
+@pytest.mark.real
 def test_repeats_recorded_starts(build: tuple[Pool, Records]) -> None:
     pool, records = build
     accepted = [record for record in records if record["accepted"]]

@@ -12,6 +12,8 @@ from . import available
 from .oracle import Oracle, OracleError, Started, Verdict
 from .pool import Pool
 
+pytestmark = pytest.mark.real
+
 # The oracle starts a client as soon as the daemon has this socket.
 LISTEN = (
     f"exec {sys.executable} -Ic 'import signal, socket; s = socket.socket(socket.AF_UNIX);"

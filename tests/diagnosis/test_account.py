@@ -14,7 +14,6 @@ from hadoctor.engine import Cause
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.target import DEFAULTS
-from tests.extent import further
 
 from .recorded import recorded
 from .test_cause import found
@@ -22,7 +21,11 @@ from .test_cause import found
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 RECORDED = (
     *("power-loss", "failed-stop", "corosync-paused"),
-    *further("network-cut", "firewall-reload", "fence-race", "monitor-timeout", "address-removed"),
+    "network-cut",
+    "firewall-reload",
+    "fence-race",
+    "monitor-timeout",
+    "address-removed",
 )
 
 
@@ -51,6 +54,7 @@ def test_pasted_journals(run, tmp_path, name):
     assert identity(run("why", logged["node"], paste)["incident"]) == identity(logged)
 
 
+@pytest.mark.real
 def test_all_formats_of_a_bundle(run, monkeypatch):
     monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())
     bundle = FIXTURES / "bundles" / "fenced-crmsh4.tar.xz"

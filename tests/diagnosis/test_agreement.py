@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import main
-from tests.extent import every_nth
 
 from .recorded import FOLDER, recorded
 
@@ -83,7 +82,8 @@ def test_check_and_diagnose_on_complete_facts(said, pattern):
     assert tree(said("check", *files)[2]) == tree(said("diagnose", *files)[2])
 
 
-@pytest.mark.parametrize("pattern", every_nth(2, BUNDLES))
+@pytest.mark.real
+@pytest.mark.parametrize("pattern", BUNDLES)
 def test_the_formats_of_a_bundle(said, pattern):
     _, text, report, page = said("diagnose", "-v", *(FIXTURES / "bundles").glob(pattern))
     agree(text, report, page)

@@ -117,6 +117,7 @@ def test_a_pasted_symptom_is_not_an_incident(line, tmp_path, capsys):
     assert json.loads(capsys.readouterr().out)["incidents"] == []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["fenced-crmsh4", "differs-crmsh4"])
 def test_pictures_come_before_info_findings(name, monkeypatch):
     monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())

@@ -110,7 +110,7 @@ def answer(finding):
         yield finding.fix.title
 
 
-@pytest.mark.slow
+@pytest.mark.real
 @pytest.mark.parametrize(("kind", "name"), [(k, name) for k in SOURCES for name in SOURCES[k]])
 def test_the_last_screen_has_cause_evidence_and_next_step(kind, name):
     made = diagnosis(kind, name)
@@ -122,7 +122,7 @@ def test_the_last_screen_has_cause_evidence_and_next_step(kind, name):
         assert verbose or "hadoctor rule" in screen, screen
 
 
-@pytest.mark.slow
+@pytest.mark.real
 @pytest.mark.parametrize(("kind", "name"), [(k, name) for k in SOURCES for name in SOURCES[k]])
 def test_the_first_cause_and_its_reason_are_printed_once(kind, name):
     made = diagnosis(kind, name)
@@ -183,13 +183,14 @@ def test_a_warning_that_stops_a_resource_gets_a_cross():
     assert rows(made._replace(report=report))[1].split() == ["n1", "✗", "resources"]
 
 
-@pytest.mark.slow
+@pytest.mark.real
 @pytest.mark.parametrize("kinds", [["cluster"], ["node"], ["bundle", "paste"]], ids="-".join)
 def test_most_answers_need_no_scrolling(kinds):
     lengths = (len(rows(diagnosis(kind, name))) for kind in kinds for name in SOURCES[kind])
     assert median(lengths) <= LINES
 
 
+@pytest.mark.real
 def test_a_running_failover_is_the_first_line_and_on_the_last_screen():
     made, headline = diagnosis("cluster", "cut-off"), "n3 was lost; 'vip' is moving to n1"
     account = made.report.account._replace(headline=headline)
@@ -200,6 +201,7 @@ def test_a_running_failover_is_the_first_line_and_on_the_last_screen():
         assert headline in shown[-LINES:]
 
 
+@pytest.mark.real
 def test_what_is_left_out_is_counted_and_shown_with_verbose():
     made = diagnosis("node", "n1")
     short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
@@ -208,6 +210,7 @@ def test_what_is_left_out_is_counted_and_shown_with_verbose():
     assert 0 < short.count("= seen:") <= 4 < whole.count("= seen:")
 
 
+@pytest.mark.real
 def test_a_live_cib_is_quoted_only_with_verbose():
     made = alone(load((FIXTURES / "cut-off/n1.json").read_bytes()), select_rules(("CON002",)))
     short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))

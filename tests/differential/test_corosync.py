@@ -16,7 +16,9 @@ from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.differential.strategies import configurations
 from tests.examples import check, codes
-from tests.extent import EXPLORE, rounds
+from tests.generated import EXPLORE, rounds
+
+pytestmark = pytest.mark.real
 
 
 class Daemon(NamedTuple):
@@ -47,7 +49,7 @@ def daemon(request: pytest.FixtureRequest) -> Iterator[Daemon]:
         yield Daemon(TARGETS[request.param], oracle)
 
 
-@examples(EXPLORE or rounds(100, with_all=2000))
+@examples(rounds(100))
 @given(data=st.data())
 def test_loads_exactly_what_the_daemon_loads(daemon: Daemon, data: st.DataObject) -> None:
     text = data.draw(configurations(daemon.target))
@@ -58,7 +60,7 @@ def test_loads_exactly_what_the_daemon_loads(daemon: Daemon, data: st.DataObject
         assert needs_the_node(report, verdict.messages), (codes(report), verdict)
 
 
-@examples(EXPLORE // 10 or rounds(20, with_all=120))
+@examples(EXPLORE // 10 or 20)
 @given(data=st.data())
 def test_starts_exactly_with_what_the_daemon_starts(daemon: Daemon, data: st.DataObject) -> None:
     text = data.draw(configurations(daemon.target))

@@ -7,18 +7,20 @@ readable, the program reads what was there before the damage.
 import random
 import re
 
+import pytest
+
 from hadoctor.engine.fix import fix
 from hadoctor.finding import Applicability
 from tests.daemon import available
 from tests.daemon.fixtures import HOSTS
 from tests.daemon.pool import Pool
 from tests.examples import check
-from tests.extent import EXPLORE
+from tests.generated import rounds
 from tests.shell.fixtures import shell
 
 __all__ = ["shell"]
 
-EXAMPLES = EXPLORE or 30
+EXAMPLES = rounds(30)
 CONF = """\
 totem {
     version: 2
@@ -99,6 +101,7 @@ def changed(text, name):
     return [pair for _, pair in zip(range(EXAMPLES), found, strict=False)]
 
 
+@pytest.mark.real
 def test_corosync_reads_what_was_meant():
     available.require()
     pairs = changed(CONF, "corosync.conf")
@@ -114,6 +117,7 @@ def test_corosync_reads_what_was_meant():
     assert len(loaded) > 20
 
 
+@pytest.mark.real
 def test_the_shell_reads_what_was_meant(shell):
     pairs, meant = changed(CRM, "a.crm"), shell.load(CRM.encode()).cib
     assert meant

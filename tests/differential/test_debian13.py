@@ -17,15 +17,14 @@ from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.differential.shell_cases import compare
 from tests.examples import check, codes
-from tests.extent import EXPLORE, every_nth, rounds
 from tests.generate.descriptions import sound
+from tests.generated import rounds
 from tests.required import require
 from tests.shell.fixtures import CORPUS as CRM_CORPUS
 from tests.shell.oracle import Shell
 from tests.stacks.stack import DEBIAN_13
 
-STARTED = frozenset(every_nth(24, CONFS))
-"""A start is expensive: these are started, and all files that we expect to fail."""
+pytestmark = pytest.mark.real
 
 
 @pytest.fixture(scope="module")
@@ -59,22 +58,20 @@ def test_corosync_agrees(path: Path, oracle, targets) -> None:
     verdict = oracle.test(data, [*first_local(data, HOSTS), *first_first(data)])
     if verdict.accepted != loads(report):
         assert needs_the_node(report, verdict.messages), (codes(report), verdict)
-    elif verdict.accepted and (path in STARTED or not starts(report)):
+    elif verdict.accepted:
         started = oracle.start(data, first_local(data, HOSTS))
         if started.started != starts(report):
             assert needs_the_node(report, started.messages), (codes(report), started.messages)
 
 
-@pytest.mark.parametrize(
-    "path", every_nth(4, sorted(CRM_CORPUS.glob("*.crm"))), ids=lambda path: path.stem
-)
+@pytest.mark.parametrize("path", sorted(CRM_CORPUS.glob("*.crm")), ids=lambda path: path.stem)
 def test_the_shell_agrees(path: Path, shell, targets) -> None:
     text = path.read_bytes()
     wrong = compare(text, shell.load(text), targets)
     assert wrong is None, str(wrong)
 
 
-@pytest.mark.parametrize("seed", range(EXPLORE or rounds(2, with_all=12)))
+@pytest.mark.parametrize("seed", range(rounds(2)))
 def test_generated_files_are_accepted(seed: int, oracle, shell, tmp_path: Path) -> None:
     series = {"pacemaker": "3.0", "crmsh": "5"}
     description = read(toml({**sound(seed), "versions": series}))

@@ -28,8 +28,9 @@ from tests.daemon.oracle import Started
 from tests.daemon.pool import Pool
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.examples import check, codes
-from tests.extent import every_nth, one_of_each
 from tests.rules.cases import examples
+
+pytestmark = pytest.mark.real
 
 SAFE = frozenset({Applicability.SAFE})
 UNSAFE = SAFE | {Applicability.UNSAFE}
@@ -130,7 +131,7 @@ def singles(daemon: Daemon) -> list[Single]:
             assert reported.finding.fix
             after = apply(data, list(reported.finding.fix.edits))
             found.append(Single(f"{name}: {reported.code}", reported, report, data, after))
-    return one_of_each(found, _kind)
+    return found
 
 
 def _kind(single: Single) -> tuple[str, str, bool]:
@@ -269,7 +270,7 @@ def test_all_fixes_together_come_to_rest(daemon: Daemon, classes: frozenset[Appl
 
 
 def test_all_safe_fixes_together_change_nothing(daemon: Daemon) -> None:
-    together = one_of_each(_together(daemon, SAFE), lambda one: one.codes)
+    together = _together(daemon, SAFE)
     befores = daemon.start([(t.before, t.fixed.data) for t in together])
     afters = daemon.start([(t.fixed.data, t.fixed.data) for t in together])
     wrong = []
@@ -290,7 +291,7 @@ def test_with_unsafe_fixes_starts_what_we_take_for_startable(daemon: Daemon) -> 
     together = _together(daemon, UNSAFE)
     for one in together:
         by_fixes.setdefault(one.codes, one)
-    chosen = every_nth(6, by_fixes.values())
+    chosen = list(by_fixes.values())
     afters = daemon.start([(t.fixed.data, t.fixed.data) for t in chosen])
     wrong = [
         f"{t.name}: {why}"

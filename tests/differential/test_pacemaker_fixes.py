@@ -20,7 +20,6 @@ from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULTS, Targets
 from tests.differential.scheduler import Text
 from tests.examples import check
-from tests.extent import EVERYTHING
 from tests.rules.cases import examples
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -123,6 +122,7 @@ def blocked(report: Report) -> bool:
 CASES = cases()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("label", CASES)
 def test_safe_fixes_change_nothing_for_the_cluster(label: str, tmp_path: Path) -> None:
     case = CASES[label]
@@ -153,11 +153,12 @@ def test_all_fixes_leave_what_loads(label: str) -> None:
         assert one.code in dropped or (one.code, one.finding.message) not in left
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("classes", [SAFE, ALL], ids=["safe", "all"])
 def test_the_real_shell_loads_what_was_fixed(
     shell: Shell, classes: frozenset[Applicability]
 ) -> None:
-    """By default, a text is left out if the shell has already loaded a fix of each of its rules."""
+    """A text proves nothing new if the shell has already loaded a fix of each of its rules."""
     wrong, tried, covered = [], set(), 0
     for label, case in CASES.items():
         if case.name != "example.crm" or case.targets != DEFAULTS:
@@ -166,7 +167,7 @@ def test_the_real_shell_loads_what_was_fixed(
         codes = {one.code for one in fixed.applied}
         if not codes:
             continue
-        if codes <= tried and not EVERYTHING:
+        if codes <= tried:
             covered += 1
             continue
         verdict = shell.load(fixed.data)

@@ -13,16 +13,12 @@ from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.examples import check, codes
-from tests.extent import EVERYTHING, every_nth
 from tests.rules.cases import Example, examples
 
 __all__ = ["oracle"]
 
-STARTED = {(rule.code, "Bad", 0) for rule in every_nth(6, all_rules())}
 EXAMPLES = [
-    pytest.param(
-        example, (rule.code, heading, number) in STARTED, id=f"{rule.code}-{heading}-{number}"
-    )
+    pytest.param(example, id=f"{rule.code}-{heading}-{number}")
     for rule in all_rules()
     for heading in ("Bad", "Good")
     for number, example in enumerate(examples(rule, heading))
@@ -30,18 +26,15 @@ EXAMPLES = [
 ]
 
 
-@pytest.mark.parametrize(("example", "first"), EXAMPLES)
-def test_the_daemon_agrees(oracle: Oracle, example: Example, first: bool) -> None:
-    """A start costs ten times as much as `corosync -t`. So of the files that we expect to start,
-    only the first of every sixth rule is started by default."""
+@pytest.mark.real
+@pytest.mark.parametrize("example", EXAMPLES)
+def test_the_daemon_agrees(oracle: Oracle, example: Example) -> None:
     data = example.text.encode()
     report = check(data)
     verdict = oracle.test(data, first_first(data))
     if verdict.accepted != loads(report):
         assert needs_the_node(report, verdict.messages), (codes(report), verdict)
     if not (verdict.accepted and loads(report)):
-        return
-    if starts(report) and not (first or EVERYTHING):
         return
     started = oracle.start(data, first_local(data))
     if started.started != starts(report):

@@ -14,14 +14,13 @@ import pytest
 from hadoctor.model.cib.schema import SCHEMAS, validate
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
-from tests.extent import EXPLORE, every_nth, rounds
+from tests.generated import EXPLORE, rounds
 from tests.model.cib.full import full
 from tests.model.cib.mutations import mutated, stock
 
 SHIPPED = Path("/usr/share/pacemaker")
 # A file with many faults does not show which one matters, so a few lines are enough.
 SHOWN = 5
-SAMPLE = {"3.9", *every_nth(3, SCHEMAS)}
 
 
 def why_not(schema: str) -> str | None:
@@ -57,7 +56,7 @@ def accepted(files: list[Path], schema: str) -> dict[str, bool]:
 
 
 def examples(schema: str) -> list[bytes]:
-    number = EXPLORE or rounds(20, with_all=60) * (10 if schema == "3.9" else 1)
+    number = rounds(200 if schema == "3.9" else 20)
     dice = random.Random(None if EXPLORE else schema)
     root = ElementTree.fromstring(full(schema))
     others = stock(root, *(ElementTree.fromstring(full(other)) for other in ("1.2", "3.9")))
@@ -65,7 +64,8 @@ def examples(schema: str) -> list[bytes]:
     return [full(schema).encode(), *cibs]
 
 
-@pytest.mark.parametrize("schema", [one for one in SCHEMAS if one in SAMPLE])
+@pytest.mark.real
+@pytest.mark.parametrize("schema", SCHEMAS)
 def test_the_same_cibs_are_refused(schema: str, tmp_path: Path) -> None:
     require(schema)
     cibs = examples(schema)

@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.target import DEFAULTS, Targets
 from tests.differential.shell_cases import Disagreement, compare, shrunk, texts
-from tests.extent import EXPLORE, rounds
+from tests.generated import EXPLORE, rounds
 from tests.shell import available
 from tests.shell.oracle import Shell
 
@@ -36,7 +36,8 @@ def release(request: pytest.FixtureRequest) -> Iterator[Release]:
         yield Release(DEFAULTS.with_("crmsh", request.param), shell)
 
 
-@pytest.mark.parametrize("batch", range((EXPLORE or rounds(100, with_all=1000)) // BATCH))
+@pytest.mark.real
+@pytest.mark.parametrize("batch", range(rounds(100) // BATCH))
 def test_does_with_a_file_what_the_shell_does(batch: int, release: Release) -> None:
     start = (time.time_ns() if EXPLORE else batch) * BATCH
     found = [wrong for text in texts(start, BATCH) if (wrong := release.wrong(text))]

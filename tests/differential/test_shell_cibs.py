@@ -12,7 +12,7 @@ from hadoctor.model.crm.dump import dump
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import CRMSH_TARGETS
-from tests.extent import EXPLORE, rounds
+from tests.generated import EXPLORE, rounds
 from tests.shell import cibs
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -35,7 +35,8 @@ def judged(text: str) -> Ours:
     return Ours(faults, dump(document.root, CRMSH_TARGETS["4.4"]))
 
 
-@pytest.mark.parametrize("batch", range((EXPLORE or rounds(125, with_all=1000)) // BATCH))
+@pytest.mark.real
+@pytest.mark.parametrize("batch", range(rounds(125) // BATCH))
 def test_a_cib_is_valid_and_shown_as_the_shell_does(batch: int, shell: Shell) -> None:
     start = (time.time_ns() if EXPLORE else batch) * BATCH
     found = []

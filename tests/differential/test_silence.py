@@ -17,6 +17,8 @@ from hadoctor.finding import Severity
 from tests.examples import check, codes
 from tests.required import require
 
+pytestmark = pytest.mark.real
+
 SOUND = """\
 <cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1"
  num_updates="0" admin_epoch="0" have-quorum="1">

@@ -10,6 +10,7 @@ import hadoctor
 from tests.cli.lsp.client import CONF
 
 
+@pytest.mark.real
 def test_an_unsaved_text_is_checked_like_its_file(tmp_path):
     file = tmp_path / "corosync.conf"
     (tmp_path / "hadoctor.toml").write_text('profile = "strict"\nignore = ["QUO"]')

@@ -48,7 +48,7 @@ per-file-ignores = { "lab/*" = ["SEC"] }
     assert config.per_file_ignores == {"lab/*": ("SEC",)}
 
 
-@pytest.mark.slow
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("text", "said"),
     [
@@ -71,7 +71,7 @@ def test_mistakes(tmp_path: Path, text: str, said: str) -> None:
     assert said.encode() in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_used_by_check(tmp_path: Path) -> None:
     file = tmp_path / "hadoctor.toml"
     file.write_text('severity = { COR006 = "info" }\nselect = ["COR006"]\n')
@@ -89,6 +89,7 @@ def test_as_editors_on_windows_save_it(encoding: str, tmp_path: Path) -> None:
     assert load(str(file)).ignore == ("COR030",)
 
 
+@pytest.mark.real
 def test_a_folder_that_is_gone_has_no_settings(tmp_path: Path) -> None:
     folder = tmp_path / "gone"
     folder.mkdir()

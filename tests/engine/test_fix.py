@@ -19,7 +19,7 @@ from hadoctor.target import TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.differential.strategies import FILES, configurations
 from tests.examples import check
-from tests.extent import every_nth, rounds
+from tests.generated import rounds
 
 SAFE = frozenset({Applicability.SAFE})
 BOTH = SAFE | {Applicability.UNSAFE}
@@ -39,7 +39,7 @@ def comments(data: bytes) -> Counter[bytes]:
 
 
 @pytest.mark.parametrize("classes", [SAFE, BOTH], ids=["safe", "unsafe"])
-@pytest.mark.parametrize("path", every_nth(4, sorted(CORPUS.glob("*.conf"))), ids=lambda p: p.stem)
+@pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda p: p.stem)
 def test_corpus_comes_to_rest(path: Path, classes: frozenset[Applicability]) -> None:
     """differential/test_fixes.py always does this for the whole corpus."""
     fixed = fix(path.read_bytes(), check, classes)
@@ -48,7 +48,7 @@ def test_corpus_comes_to_rest(path: Path, classes: frozenset[Applicability]) -> 
     assert again.data == fixed.data
 
 
-@settings(deadline=None, max_examples=rounds(30, with_all=60))
+@settings(deadline=None, max_examples=rounds(30))
 @given(data=st.sampled_from(FILES), cut=st.integers(0, 3000))
 def test_comments_survive_safe_fixes(data: bytes, cut: int) -> None:
     text = data[: max(1, len(data) - cut)]
@@ -56,12 +56,9 @@ def test_comments_survive_safe_fixes(data: bytes, cut: int) -> None:
 
 
 MUTATED = configurations(TARGETS["3.1"])
-EXAMPLES = settings(
-    deadline=None, max_examples=rounds(25, with_all=100), suppress_health_check=list(HealthCheck)
-)
+EXAMPLES = settings(deadline=None, max_examples=rounds(25), suppress_health_check=list(HealthCheck))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("classes", [SAFE, BOTH], ids=["safe", "unsafe"])
 @EXAMPLES
 @given(data=MUTATED)

@@ -122,7 +122,6 @@ JSON = st.recursive(
 )
 
 
-@pytest.mark.slow
 @given(JSON)
 def test_any_json(value: Any) -> None:
     found = given_(json.dumps(value))

@@ -39,6 +39,7 @@ def test_nothing_is_lost(path: Path) -> None:
     assert lost(json.loads(data), json.loads(dump(load(data)))) == []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("release", FOLDERS)
 def test_they_are_checked_as_one_cluster(release) -> None:
     files = sorted(FOLDERS[release].iterdir())

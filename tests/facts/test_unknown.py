@@ -75,7 +75,6 @@ def reads_reason(node: ast.AST) -> bool:
     return any(isinstance(one, ast.Attribute) and one.attr == "why" for one in parts)
 
 
-@pytest.mark.slow
 def test_code_asks_for_the_kind_of_a_reason() -> None:
     assert reads_reason(ast.parse("'root' in found.why", mode="eval").body)
     assert reads_reason(ast.parse("found.why.endswith('x')", mode="eval").body)

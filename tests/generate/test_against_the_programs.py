@@ -16,7 +16,7 @@ from hadoctor.generate.values import toml
 from tests.daemon import available as daemon_available
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle
-from tests.extent import further, rounds
+from tests.generated import rounds
 from tests.pcs.oracle import CIB, Pcs
 from tests.pcs.round_trip import commands_of
 from tests.shell import available as shell_available
@@ -28,7 +28,7 @@ from .descriptions import sound
 pytestmark = pytest.mark.real
 
 __all__ = ["oracle", "shell"]
-MANY = rounds(10, with_all=200)
+MANY = rounds(10)
 BATCH = 10
 EMPTY = (
     '<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0"'
@@ -67,7 +67,7 @@ def test_taken(batch: int, oracle: Oracle, shell: Shell, tmp_path: Path, program
         assert done.returncode == 0, (seed, done.stderr)
 
 
-@pytest.mark.parametrize("seed", [*further(3), 6])
+@pytest.mark.parametrize("seed", [3, 6])
 def test_pcs_makes_the_same(seed: int, shell: Shell, host_pcs: Pcs) -> None:
     """The same resources, parameters and properties; ids, e.g. of operations, may differ."""
     _, generated = made(seed)

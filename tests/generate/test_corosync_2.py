@@ -16,14 +16,14 @@ from tests.collect.probe.worlds import world
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
 from tests.distributions import Constructed, differences
-from tests.extent import rounds
+from tests.generated import rounds
 
 from .descriptions import sound
 from .test_workloads import files
 from .workloads import PLATFORMS, described, text
 
 SLES_15 = {"distribution": "sles15"}
-SEEDS = range(rounds(8, with_all=24))
+SEEDS = range(rounds(8))
 
 
 def for_corosync_2(seed):
@@ -71,6 +71,7 @@ def test_the_readme_for_suse_begins_with_the_release():
     assert "SLES 16" in files(described("hana"))["README.md"].split("\n\n")[1]
 
 
+@pytest.mark.real
 def test_the_folder_passes_check_without_options(tmp_path):
     def hadoctor(*words):
         command = [sys.executable, "-m", "hadoctor", *words]

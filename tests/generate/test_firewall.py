@@ -17,14 +17,14 @@ from hadoctor.model.firewall.packets import Host, other_service_packets, packets
 from hadoctor.model.firewall.ruleset import combine_rulesets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
-from tests.extent import every_nth
+from tests.generated import rounds
 
 from .descriptions import sound
 
 pytestmark = pytest.mark.real
 
 
-@pytest.mark.parametrize("seed", every_nth(4, range(0, 200, 7)))
+@pytest.mark.parametrize("seed", range(rounds(8)))
 @pytest.mark.parametrize("pcsd", [False, True])
 def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
     data = sound(seed)
@@ -49,7 +49,7 @@ def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
 
 @pytest.mark.parametrize("manager", ["ufw", "firewalld", "nftables", "iptables"])
 def test_every_manager_has_the_same(manager: str) -> None:
-    for seed in every_nth(2, range(0, 200, 40)):
+    for seed in range(rounds(3)):
         data = sound(seed)
         data["host"] |= {"firewall": manager, "open": ["tcp/22", "udp/53"]}
         description = read(toml(data))

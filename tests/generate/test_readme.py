@@ -43,6 +43,7 @@ def test_a_service_is_stopped_before_the_cluster_starts_it() -> None:
     assert "hadoctor drill --ignore FEN001,QUO005\n" in said
 
 
+@pytest.mark.real
 def test_the_first_step_creates_a_key_only_once(tmp_path: Path) -> None:
     command, key = steps(GOOD).split("```")[1].removeprefix("sh"), tmp_path / "authkey"
     subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True)

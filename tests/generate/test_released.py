@@ -34,6 +34,7 @@ def test_a_description_gives_the_same_cluster_and_no_key(tmp_path: Path) -> None
     assert not (tmp_path / "shop/authkey").exists()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "name", ["generate/web", "generate/lab", "5dcbf26/generate/web", "ad235615/generate/shop"]
 )

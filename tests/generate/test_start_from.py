@@ -13,7 +13,7 @@ from hadoctor.generate.read import read
 from hadoctor.generate.start_from import ImportedCluster, start_from
 from hadoctor.generate.values import toml
 from hadoctor.target import DEFAULTS
-from tests.extent import rounds
+from tests.generated import rounds
 
 from .descriptions import sound
 
@@ -60,8 +60,7 @@ def test_the_tutorial() -> None:
     assert any("cluster-2" in one for one in found.dropped_parts)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(0, rounds(21, with_all=200), 3))
+@pytest.mark.parametrize("seed", range(0, rounds(21), 3))
 def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
     """A generated folder contains its whole description, except for host settings and deliberate
     choices."""

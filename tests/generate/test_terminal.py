@@ -15,7 +15,7 @@ from tests.model.firewall import available
 from .terminal import Terminal
 from .test_released import RELEASED, cluster_files
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.real
 
 CTRL_C, CTRL_D = b"\x03", b"\x04"
 SECRET = "hush hush"

@@ -15,7 +15,6 @@ from hadoctor.generate.files import generate
 from hadoctor.generate.node_files import crm_script
 from hadoctor.generate.read import read
 from hadoctor.generate.values import toml
-from tests.extent import EVERYTHING
 from tests.shell import available
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -77,8 +76,8 @@ def given_values(root: ET.Element, *names: str) -> list[str | None]:
 
 @pytest.mark.parametrize("value", [*ODD, *KEYWORDS], ids=ascii)
 def test_odd_values(value: str, shell: Shell) -> None:
-    """cibadmin can only change odd characters, so it stores the keywords only with LAB=all."""
-    root = stored(shell, described(value), real=value in ODD or EVERYTHING)
+    """cibadmin can only change odd characters, so it does not have to store the keywords."""
+    root = stored(shell, described(value), real=value in ODD)
     assert given_values(root, "username", "options") == [value] * 3
 
 

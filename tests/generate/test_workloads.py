@@ -11,7 +11,7 @@ from hadoctor.generate.node_files import crm_script
 from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError, toml
 from hadoctor.util.compat import tomllib
-from tests.extent import every_nth, rounds
+from tests.generated import rounds
 
 from .descriptions import FIREWALLS
 from .workloads import KINDS, PLATFORMS, described, text
@@ -30,10 +30,7 @@ def files(cluster, *allow):
     return {name: data.decode() for name, data in made.files.items()}
 
 
-# Every fifth case still has each kind, and each platform with each variant.
-@pytest.mark.parametrize(
-    ("kind", "platform", "tables"), every_nth(5, product(KINDS, PLATFORMS, VARIANTS))
-)
+@pytest.mark.parametrize(("kind", "platform", "tables"), list(product(KINDS, PLATFORMS, VARIANTS)))
 def test_no_rule_finds_anything(kind, platform, tables):
     if kind == "hana-classic" and "quorum" in tables:
         # No release has both these agents and Pacemaker 3.
@@ -147,7 +144,7 @@ def test_the_wrong_number_of_nodes(kind, count):
 def test_garbled_values_cause_no_crash():
     dice = random.Random(1)
     junk = ('""', "[]", "{}", "[[1]]", "true", "-1", "1.5", '"a b"', '"\\n"', "1979-05-27", '"x"')
-    for _ in range(rounds(150, with_all=500)):
+    for _ in range(rounds(150)):
         lines = text(dice.choice(KINDS), dice.choice(PLATFORMS)).splitlines()
         at = dice.randrange(len(lines))
         lines[at] = f"{lines[at].partition(' =')[0].strip('[]')} = {dice.choice(junk)}"

@@ -9,7 +9,6 @@ import pytest
 from hadoctor.generate.configuration import primitives
 from hadoctor.generate.node_files import crm_script, pcs_commands
 from hadoctor.model.pacemaker.agents import agent
-from tests.extent import every_nth, further
 from tests.pcs.oracle import CIB, Pcs
 from tests.pcs.round_trip import commands_of
 from tests.required import require
@@ -24,12 +23,13 @@ pytestmark = pytest.mark.real
 OCF = "/usr/lib/ocf/resource.d"
 WITH_PCS = [
     ("hana-classic", "azure"),
-    *further(
-        ("hana", "none"), ("s4hana", "gcp"), ("sqlserver", "aws"), ("drbd_postgresql", "none")
-    ),
+    ("hana", "none"),
+    ("s4hana", "gcp"),
+    ("sqlserver", "aws"),
+    ("drbd_postgresql", "none"),
 ]
 """pcs needs several seconds for each."""
-SIMULATED = ("azure", *further("none", "aws", "gcp"))
+SIMULATED = ("azure", "none", "aws", "gcp")
 """The platform only adds resources to the group of the address."""
 
 
@@ -55,8 +55,7 @@ def write_cib(folder, stack, configuration):
     return cib
 
 
-# Every third pair still has each kind and each platform.
-@pytest.mark.parametrize(("kind", "platform"), every_nth(3, product(KINDS, PLATFORMS)))
+@pytest.mark.parametrize(("kind", "platform"), list(product(KINDS, PLATFORMS)))
 def test_crmsh_loads_it(kind, platform, shell, tmp_path):
     loaded = shell.load(crm_script(described(kind, platform)).encode())
     assert loaded.accepted, loaded

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from tests.tiers import typical
+
 from .plan import SERVERS
 
 JOURNAL = "/run/asked"
@@ -74,6 +76,7 @@ class Change(NamedTuple):
     old: str = ""
     remote: bool = False
     xml: bool = False
+    typical: bool = False
 
 
 def _batch(*statements: str) -> str:
@@ -81,14 +84,14 @@ def _batch(*statements: str) -> str:
 
 
 CHANGES = (
-    Change("parameter", "first-in-group", "pcs resource update ip size=2"),
+    typical(Change("parameter", "first-in-group", "pcs resource update ip size=2")),
     Change("parameter", "last-in-chain", "crm resource param app set size 2"),
     Change("parameter", "default-written-out", "pcs resource update fs size=1"),
     Change("parameter", "removed", "crm resource param solo delete size"),
     Change("parameter", "in-a-file", "size=2 level=1", old="size=1 level=1"),
     Change("parameter", "and-back", "crm configure set solo.size 2\ncrm configure set solo.size 1"),
     Change("parameter", "monitor", "pcs resource update ip op monitor interval=30s", False),
-    Change("reload", "with-crm", "crm resource param ip set level 2", False),
+    typical(Change("reload", "with-crm", "crm resource param ip set level 2", False)),
     Change(
         "reload", "after-restart", "pcs resource update ip size=2\npcs resource update ip level=2"
     ),
@@ -152,7 +155,7 @@ CHANGES = (
         "pcs -f /run/new.xml resource update solo size=1\npcs cluster cib-push /run/new.xml",
         False,
     ),
-    Change("clone", "promoted-elsewhere", "pcs resource ban dbs n1 --promoted"),
+    typical(Change("clone", "promoted-elsewhere", "pcs resource ban dbs n1 --promoted")),
     Change("clone", "parameter-of-promotable", "pcs resource update db size=2"),
     Change("clone", "parameter-of-clone", "crm resource param lock set size 2"),
     Change("clone", "cloned", "pcs resource clone solo", False),

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from tests.tiers import typical
+
 CONF = "/etc/corosync/corosync.conf"
 KEY = "/etc/corosync/authkey"
 
@@ -23,6 +25,7 @@ class Fault(NamedTuple):
     """The node on which the scripts run."""
     seen: str = "n1"
     """The node on which diagnose runs."""
+    typical: bool = False
 
 
 def _file(name: str, path: str, change: str, code: str, also: tuple[str, ...] = ()) -> Fault:
@@ -53,20 +56,20 @@ def _resource(name: str, text: str, code: str, *also: str) -> Fault:
 
 
 FILES = (
-    Fault("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003"),
+    typical(Fault("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003")),
     Fault("key-of-a-user", f"chown nobody {KEY}", f"chown root {KEY}", "SEC003"),
-    _file("key-missing", KEY, f"rm {KEY}", "SEC005"),
+    typical(_file("key-missing", KEY, f"rm {KEY}", "SEC005")),
     _file("key-short", KEY, f"truncate -s 32 {KEY}", "SEC006", ("SEC007",)),
     _file("key-of-zeros", KEY, f"head -c 256 /dev/zero > {KEY}", "SEC007"),
     Fault("conf-writable", f"chmod 666 {CONF}", f"chmod 644 {CONF}", "SEC014"),
-    _conf("token-differs", "s/token: 1000/token: 7000/", "RUN003"),
-    _conf("junk-line", "1i totem settings", "COR003"),
+    typical(_conf("token-differs", "s/token: 1000/token: 7000/", "RUN003")),
+    typical(_conf("junk-line", "1i totem settings", "COR003")),
     _conf("unknown-key", "s/token: 1000/token: 1000\\n    tokn: 5/", "COR005"),
     _conf("not-an-integer", "s/token: 1000/token: 1s/", "COR006"),
     _conf("text-behind-a-value", "s/token: 1000/token: 1000 # ms/", "COR004", "COR006"),
     _conf("two-node-misspelt", "s/two_node:/two_nodes:/", "COR005"),
     _conf("two-node-gone", "/two_node:/d", "RUN003"),
-    _conf("udpu-with-crypto", "s/transport: knet/transport: udpu/", "TOT005", "TOT012"),
+    typical(_conf("udpu-with-crypto", "s/transport: knet/transport: udpu/", "TOT005", "TOT012")),
     _conf("same-id-twice", "s/nodeid: 2/nodeid: 1/", "COR023", "PCM006"),
     _conf("cipher-alone", "/crypto_hash:/d", "SEC011"),
     _conf("unclosed", "$d", "COR001"),
@@ -85,11 +88,13 @@ FILES = (
     Fault("file-gone", f"mv {CONF} /tmp/kept", f"mv /tmp/kept {CONF}", "RUN001"),
 )
 HOSTS = (
-    _file(
-        "another-address-for-a-name",
-        "/etc/hosts",
-        "sed -i 's/^.* n2$/10.10.0.99 n2/' /etc/hosts",
-        "NET010",
+    typical(
+        _file(
+            "another-address-for-a-name",
+            "/etc/hosts",
+            "sed -i 's/^.* n2$/10.10.0.99 n2/' /etc/hosts",
+            "NET010",
+        )
     ),
 )
 NETWORK = (
@@ -125,7 +130,11 @@ NETWORK = (
         "nft delete table inet lab",
         "FW001",
     ),
-    Fault("interface-down", "ip link set eth1 down", "ip link set eth1 up", "NET032", ("NET019",)),
+    typical(
+        Fault(
+            "interface-down", "ip link set eth1 down", "ip link set eth1 up", "NET032", ("NET019",)
+        )
+    ),
 )
 DAEMONS = (
     Fault(
@@ -134,11 +143,13 @@ DAEMONS = (
         "kill -CONT $(pidof pacemaker-schedulerd)",
         "RUN001",
     ),
-    Fault(
-        "shared-memory-full",
-        "head -c 1G /dev/zero > /dev/shm/fill",
-        "rm /dev/shm/fill",
-        "SYS008",
+    typical(
+        Fault(
+            "shared-memory-full",
+            "head -c 1G /dev/zero > /dev/shm/fill",
+            "rm /dev/shm/fill",
+            "SYS008",
+        )
     ),
     Fault(
         "folder-of-root",
@@ -148,18 +159,20 @@ DAEMONS = (
     ),
 )
 CLUSTER = (
-    _property("maintenance", "maintenance-mode=true", "PCM004"),
+    typical(_property("maintenance", "maintenance-mode=true", "PCM004")),
     _property("stop-all", "stop-all-resources=true", "PCM004", "RUN006"),
     _property("quorum-ignored", "no-quorum-policy=ignore", "PCM010"),
-    _property("unknown-property", "stonith-timeot=60s", "PCM002"),
+    typical(_property("unknown-property", "stonith-timeot=60s", "PCM002")),
     _property("startup-fencing-off", "startup-fencing=false", "PCM016"),
     _property("invalid-property", "cluster-delay=soon", "PCM003"),
-    _crm(
-        "fencing-off",
-        "property stonith-enabled=false",
-        "property stonith-enabled=true",
-        "QUO005",
-        "FEN001",
+    typical(
+        _crm(
+            "fencing-off",
+            "property stonith-enabled=false",
+            "property stonith-enabled=true",
+            "QUO005",
+            "FEN001",
+        )
     ),
     Fault("standby", "crm node standby n2", "crm node online n2", "PCM005"),
     Fault(
@@ -168,7 +181,7 @@ CLUSTER = (
         "crm node online n1; crm node online n2",
         "PCM005",
     ),
-    Fault("moved", "crm resource move app n2", "crm resource clear app", "CON002"),
+    typical(Fault("moved", "crm resource move app n2", "crm resource clear app", "CON002")),
     Fault("banned", "crm resource ban app n2", "crm resource clear app", "CON002"),
     Fault("stopped", "crm resource stop app", "crm resource start app", "RES022"),
     Fault("unmanaged", "crm resource unmanage app", "crm resource manage app", "RES022"),
@@ -211,12 +224,14 @@ CLUSTER = (
         "RES007",
         "RUN006",
     ),
-    _resource(
-        "program-missing",
-        "ocf:heartbeat:apache params httpd=/nowhere/httpd configfile=/nowhere/httpd.conf"
-        " op monitor interval=20s timeout=20s",
-        "RUN006",
-        "OPS002",
+    typical(
+        _resource(
+            "program-missing",
+            "ocf:heartbeat:apache params httpd=/nowhere/httpd configfile=/nowhere/httpd.conf"
+            " op monitor interval=20s timeout=20s",
+            "RUN006",
+            "OPS002",
+        )
     ),
     _property("opt-in", "symmetric-cluster=false", "PCM015", "RUN006", "RUN008", "FEN008"),
     Fault(
@@ -240,9 +255,10 @@ CLUSTER = (
         " crm -F configure load update /tmp/l.crm",
         "crm -F configure delete l",
         "CON014",
+        ("RUN006",),
     ),
     _crm("unknown-node", "location l app 100: n9", "delete l", "CON003"),
-    _crm("loop", "order o Mandatory: app vip", "delete o", "CON005", "RUN006"),
+    typical(_crm("loop", "order o Mandatory: app vip", "delete o", "CON005", "RUN006")),
     _crm("with-itself-apart", "colocation c -inf: app vip", "delete c", "CON005", "RUN006"),
     Fault(
         "banned-everywhere",

@@ -1,7 +1,8 @@
 """What an administrator would paste during a fault never gives a wrong cause.
 
 Findings that only report a symptom are always allowed. One that names a cause must also be found by
-`diagnose` on the node, or be listed here for its fault.
+`diagnose` on the node, or be listed here for its fault. The check takes two seconds for each fault, so it
+needs the option --check-pastes, which `make lab LAB=all` gives.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from hadoctor.cli.options import Options
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.finding import Reported
 
-from .codes import EVERYTHING, group
+from .codes import group
 from .node import Node
 
 STATUS = "pcs status --full"
@@ -53,6 +54,10 @@ RIGHT = {
     "typo-in-the-nodelist": STRANGER,
     "throttled": ("corosync was stalled",),
     "no-fence-device": ("no fence device",),
+    "test_the_clock_is_off": ("Could not step system clock",),
+    "library-missing": ("corosync.service: Failed with result",),
+    "requirement-failed": ("Failed to start san.service",),
+    "order-waits-for-promotion": ("c_promote_0",),
     "device-is-down": ("has no quorum device",),
 }
 """Words of the true causes that `diagnose` on the node reports under another code."""
@@ -61,8 +66,8 @@ RIGHT = {
 class Paste:
     """For one test. It leaves out earlier log lines, as the tests share their clusters."""
 
-    def __init__(self, fault: str, since: float) -> None:
-        self._fault, self._since = fault, int(since)
+    def __init__(self, fault: str, since: float, *, is_checked: bool) -> None:
+        self._fault, self._since, self._is_checked = fault, int(since), is_checked
 
     def text(self, node: Node) -> str:
         tools = (STATUS, *TOOLS) if node.plan.pacemaker else TOOLS
@@ -77,15 +82,14 @@ class Paste:
         return "".join(f"root@{node.name}:~# {command}\n{out}" for command, out in said.items())
 
     def check(self, node: Node, confirmed: Collection[str]) -> None:
-        """`confirmed`: the codes that `diagnose` reports on the node. Only with LAB=all, as it
-        takes two seconds."""
-        if EVERYTHING:
+        """`confirmed`: the codes that `diagnose` reports on the node."""
+        if self._is_checked:
             text = self.text(node)
             named = wrong(self._fault, text, confirmed)
             assert not named, f"{text}\n{named}"
 
 
-current = Paste("", 0)
+current = Paste("", 0, is_checked=False)
 """That of the running test."""
 
 

@@ -22,7 +22,6 @@ from contextlib import suppress
 from functools import cache
 from importlib import import_module
 
-from tests.extent import EVERYTHING
 from tests.stacks.stack import CHECKOUT, HOST, Stack
 
 from .inside import DROP, ENVIRONMENT, TIMED_OUT, LabError, Result, Streams
@@ -34,8 +33,8 @@ START_LIMIT = 120.0
 
 
 def serves(stack: Stack) -> bool:
-    """On other stacks, and with LAB=all, hadoctor starts as it does for users."""
-    return stack == HOST and not EVERYTHING
+    """On other stacks, hadoctor starts as it does for users."""
+    return stack == HOST
 
 
 def hadoctor(pid: int, arguments: Sequence[str], *, timeout: float, stdin: str) -> Result:

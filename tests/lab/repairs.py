@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from tests.tiers import typical
+
 from .faults import CONF, KEY
 
 
@@ -26,10 +28,11 @@ class Mend(NamedTuple):
     """A person may have wanted the state, so nothing may happen unless these codes are selected."""
     every_link: bool = False
     """Whether it closes the firewall for both links of a cluster that has two."""
+    typical: bool = False
 
 
 FILES = (
-    Mend("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003"),
+    typical(Mend("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003")),
     Mend(
         "folder-of-root",
         "chown root:root /var/lib/pacemaker/pengine; chmod 755 /var/lib/pacemaker/pengine",
@@ -72,13 +75,15 @@ FILES = (
         "SYS001",
         hidden=True,
     ),
-    Mend(
-        "token-differs",
-        f"cp -a {CONF} /tmp/kept; sed -i 's/token: 1000/token: 1500/' {CONF}",
-        f"cp -a /tmp/kept {CONF}; corosync-cfgtool -R",
-        "RUN003",
-        "reload",
-        ("cmap",),  # a reload cannot be undone
+    typical(
+        Mend(
+            "token-differs",
+            f"cp -a {CONF} /tmp/kept; sed -i 's/token: 1000/token: 1500/' {CONF}",
+            f"cp -a /tmp/kept {CONF}; corosync-cfgtool -R",
+            "RUN003",
+            "reload",
+            ("cmap",),  # a reload cannot be undone
+        )
     ),
     Mend("key-of-a-user", f"chown nobody {KEY}", f"chown root {KEY}", "SEC003"),
     Mend(
@@ -333,12 +338,14 @@ FULL = (
         "RES016",
         "reload",
     ),
-    Mend(
-        "stale-unit",
-        "mkdir -p /etc/systemd/system/corosync.service.d; printf '[Service]\\n#\\n'"
-        " > /etc/systemd/system/corosync.service.d/lab.conf",
-        "rm -r /etc/systemd/system/corosync.service.d; systemctl daemon-reload",
-        "SYS007",
+    typical(
+        Mend(
+            "stale-unit",
+            "mkdir -p /etc/systemd/system/corosync.service.d; printf '[Service]\\n#\\n'"
+            " > /etc/systemd/system/corosync.service.d/lab.conf",
+            "rm -r /etc/systemd/system/corosync.service.d; systemctl daemon-reload",
+            "SYS007",
+        )
     ),
     Mend(
         "pacemaker-is-down",

@@ -8,6 +8,8 @@ from contextlib import contextmanager
 from enum import Enum
 from typing import NamedTuple
 
+from tests.tiers import typical
+
 from . import soundness
 from .cluster import Cluster
 from .node import Node
@@ -51,6 +53,7 @@ class Fault(NamedTuple):
     make: Step
     undo: Step
     on_standby: bool = False
+    typical: bool = False
 
 
 @contextmanager
@@ -200,7 +203,7 @@ def _redis_replication() -> Iterator[Fault]:
 
     password = "redis config set masterauth"
     old = f"{password} old-password; redis client kill type master"
-    yield fault("old-masterauth", "WRONGPASS", old, f"{password} $REDISCLI_AUTH")
+    yield typical(fault("old-masterauth", "WRONGPASS", old, f"{password} $REDISCLI_AUTH"))
     follow = "redis replicaof $(crm_attribute --name redis_REPL_INFO --query --quiet)"
     yield fault("wrong-port", "6380|Connection refused", f"{follow} 6380", f"{follow} {REDIS.port}")
     close, reopen = _close(REDIS.port, _REPLICAS)
@@ -223,7 +226,7 @@ _PORT_TAKEN = (
 )
 
 FAULTS = (
-    Fault("nginx-typo", Kind.TYPO, NGINX, 'unknown directive "sendfiles"', *_NGINX_TYPO),
+    typical(Fault("nginx-typo", Kind.TYPO, NGINX, 'unknown directive "sendfiles"', *_NGINX_TYPO)),
     Fault("haproxy-typo", Kind.TYPO, HAPROXY, "unknown keyword 'balanse'", *_HAPROXY_TYPO),
     Fault("apache-typo", Kind.TYPO, APACHE, "Invalid command 'KeepAlife'", *_APACHE_TYPO),
     Fault("mariadb-typo", Kind.TYPO, MARIADB, "unknown variable 'max_conections", *_MARIADB_TYPO),
@@ -254,6 +257,10 @@ FAULTS = (
     *_postgresql_replication(PGSQL),
     Fault("haproxy-port-closed", Kind.PORT, HAPROXY, rf"\b{HAPROXY.port}\b", *_close(HAPROXY.port)),
     Fault("nginx-port-closed", Kind.PORT, NGINX, rf"\b{NGINX.port}\b", *_close(NGINX.port)),
-    Fault("mariadb-port-closed", Kind.PORT, MARIADB, rf"\b{MARIADB.port}\b", *_close(MARIADB.port)),
+    typical(
+        Fault(
+            "mariadb-port-closed", Kind.PORT, MARIADB, rf"\b{MARIADB.port}\b", *_close(MARIADB.port)
+        )
+    ),
 )
 BY_NAME = {fault.name: fault for fault in FAULTS}

@@ -6,6 +6,8 @@ import shlex
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from tests.tiers import typical
+
 from .cluster_files import corosync_conf
 from .faults import CONF
 from .plan import Plan
@@ -28,6 +30,7 @@ class Silent(NamedTuple):
     switch: str = ""
     further: str = ""
     """A pattern for a second cause."""
+    typical: bool = False
 
 
 def _drop_in(text: str) -> str:
@@ -47,19 +50,23 @@ def configured(*statements: str) -> str:
 
 
 KINDS = (
-    Silent(
-        "nothing-promoted",
-        configured(
-            "primitive db ocf:pacemaker:Stateful",
-            "clone dbs db meta promotable=true",
-            "colocation with-db inf: web dbs:Promoted",
-            "location fenced dbs rule role=Promoted -inf: #uname ne n9",
-        ),
-        "RUN104",
-        "RUN048",
-        PACEMAKER,
+    typical(
+        Silent(
+            "nothing-promoted",
+            configured(
+                "primitive db ocf:pacemaker:Stateful",
+                "clone dbs db meta promotable=true",
+                "colocation with-db inf: web dbs:Promoted",
+                "location fenced dbs rule role=Promoted -inf: #uname ne n9",
+            ),
+            "RUN104",
+            "RUN048",
+            PACEMAKER,
+        )
     ),
-    Silent("no-carrier", "", "NET032", "eth0 has no carrier", switch="ip link set n1e0 down"),
+    typical(
+        Silent("no-carrier", "", "NET032", "eth0 has no carrier", switch="ip link set n1e0 down")
+    ),
     Silent(
         "stale-hosts",
         f"sed -i s/10.10.0.2/10.10.0.92/ /etc/hosts; {RESTART}",
@@ -97,14 +104,16 @@ KINDS = (
         "ufw, ip filter",
         {**FULL, "firewall": "ufw"},
     ),
-    Silent(
-        "restart-loop",
-        configured("primitive loop Dummy params state=/run/loop op monitor interval=1s")
-        + "; for n in 1 2 3; do crm_resource --wait; crm_resource --fail -r loop"
-        " -N $(crm_resource -QW -r loop); sleep 1; done",
-        "RUN107",
-        "'loop' has failed",
-        PACEMAKER,
+    typical(
+        Silent(
+            "restart-loop",
+            configured("primitive loop Dummy params state=/run/loop op monitor interval=1s")
+            + "; for n in 1 2 3; do crm_resource --wait; crm_resource --fail -r loop"
+            " -N $(crm_resource -QW -r loop); sleep 1; done",
+            "RUN107",
+            "'loop' has failed",
+            PACEMAKER,
+        )
     ),
 )
 MORE = (

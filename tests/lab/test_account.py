@@ -10,16 +10,16 @@ from typing import NamedTuple
 import pytest
 
 from tests.diagnosis.history.test_corpus import seconds
-from tests.extent import further, only_with_all
+from tests.tiers import by_tier, typical
 
 from .cluster import Cluster
-from .codes import named
 from .faults import CLUSTER, DAEMONS, FILES, HOSTS, NETWORK
 from .fixtures import lab
 from .node import Node
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 LIMIT = 90.0
 TOLERANCE = 2.0
@@ -43,6 +43,7 @@ class Loss(NamedTuple):
     """Words from the log line that shows the cause."""
     in_journal: str = ""
     """The trigger that the pasted journals show, if only the log files show the true one."""
+    typical: bool = False
 
 
 def script(text):
@@ -59,30 +60,28 @@ def stop_and_switch_off(_, node):
 
 
 LOSSES = (
-    Loss("crash", script("kill -SEGV $(pidof corosync)"), "daemon-died", True, "SEGV"),
-    *further(
-        Loss("stopped-and-off", stop_and_switch_off, "shut-down", False),
-        Loss("stopped", script(STOP), "shut-down", False),
-        Loss("pacemaker-stopped", script("systemctl stop pacemaker"), "shut-down", False),
-        Loss(
-            "failed-stop",
-            script(
-                f"sed -i '1a [ $1 = stop ] && exit 1' {DUMMY}; crm_resource -F -r app -N $(hostname)"
-            ),
-            "failure",
-            True,
-            "stop",
+    typical(Loss("crash", script("kill -SEGV $(pidof corosync)"), "daemon-died", True, "SEGV")),
+    Loss("stopped-and-off", stop_and_switch_off, "shut-down", False),
+    Loss("stopped", script(STOP), "shut-down", False),
+    Loss("pacemaker-stopped", script("systemctl stop pacemaker"), "shut-down", False),
+    Loss(
+        "failed-stop",
+        script(
+            f"sed -i '1a [ $1 = stop ] && exit 1' {DUMMY}; crm_resource -F -r app -N $(hostname)"
         ),
-        Loss(
-            "frozen",
-            in_background("kill -STOP $(pidof corosync); while sleep 0.5; do logger alive; done"),
-            "stood-still",
-            True,
-            in_journal="went-silent",
-        ),
-        Loss("power", lambda _, node: node.power("off"), "went-silent", True),
-        Loss("cut-off", lambda cluster, node: cluster.switch.cut(node.name), "cut-off", True),
+        "failure",
+        True,
+        "stop",
     ),
+    Loss(
+        "frozen",
+        in_background("kill -STOP $(pidof corosync); while sleep 0.5; do logger alive; done"),
+        "stood-still",
+        True,
+        in_journal="went-silent",
+    ),
+    Loss("power", lambda _, node: node.power("off"), "went-silent", True),
+    Loss("cut-off", lambda cluster, node: cluster.switch.cut(node.name), "cut-off", True),
 )
 
 
@@ -161,7 +160,7 @@ def bring_back(cluster, node):
     cluster.wait_sound(LIMIT)
 
 
-@pytest.mark.parametrize("loss", LOSSES, ids=lambda loss: loss.name)
+@pytest.mark.parametrize("loss", by_tier(LOSSES), ids=lambda loss: loss.name)
 def test_the_loss_of_a_node(cluster, loss):
     began = time.time()
     node, observer = take_down(cluster, loss)
@@ -179,7 +178,7 @@ def test_the_loss_of_a_node(cluster, loss):
             agreed_cause(observer, node.name, *source) for source in (["--all"], [PASTE], saved)
         ]
         # One node alone may know less, but all commands know the same.
-        for alone in further(observer, *[node] * bool(node.pid)):
+        for alone in [observer, node] if node.pid else [observer]:
             told = report(alone, "diagnose")["account"]["incident"]
             assert_same(told, report(alone, "history")["incidents"][-1])
     finally:
@@ -197,7 +196,7 @@ def test_the_loss_of_a_node(cluster, loss):
         assert any(loss.evidence in line["text"] for event in events for line in event["lines"])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_first_line_of_a_failover(cluster):
     """The start of `app` hangs on the other nodes until the test lets it end."""
     node = cluster[holder(cluster["n1"])]
@@ -221,7 +220,7 @@ def test_the_first_line_of_a_failover(cluster):
     assert account["headline"].startswith(f"{node.name} was lost and fenced; ")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_first_line_names_what_stays_down(cluster):
     node = cluster[holder(cluster["n1"])]
     others = [other for other in cluster.nodes if other is not node]
@@ -239,9 +238,10 @@ def test_the_first_line_names_what_stays_down(cluster):
     assert re.search(r"'app' (is|are) down", headline), headline
 
 
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     "fault",
-    named(FILES + HOSTS + CLUSTER + DAEMONS + NETWORK, "program-missing"),
+    FILES + HOSTS + CLUSTER + DAEMONS + NETWORK,
     ids=lambda fault: fault.name,
 )
 def test_other_faults(lab, fault):

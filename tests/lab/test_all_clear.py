@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import re
 
-from tests.extent import further
+import pytest
 
 from .cluster import Cluster
-from .codes import only_with_all
 from .fixtures import cluster, lab
 from .lab import Lab
 from .node import Node
 from .polling import until
 
 __all__ = ["cluster", "lab"]
+pytestmark = pytest.mark.lab
 CIB = "/var/lib/pacemaker/cib"
 
 
@@ -47,10 +47,10 @@ def test_without_crm_mon_nobody_sees_the_resources(cluster: Cluster) -> None:
         node.sh("mv /usr/sbin/crm_mon.kept /usr/sbin/crm_mon", check=True)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_daemons_that_hang_are_not_healthy(cluster: Cluster) -> None:
     node = quiet(cluster)
-    for name in ("pacemaker-based", *further("pacemaker-fenced")):
+    for name in ("pacemaker-based", "pacemaker-fenced"):
         node.sh(f"kill -STOP $(pidof {name})", check=True)
         try:
             line, code = last(node)
@@ -68,7 +68,7 @@ def test_a_host_without_a_cluster(lab: Lab) -> None:
         assert done.code == 3
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_discarded_configuration_is_found_and_brought_back(lab: Lab) -> None:
     """Somebody has edited cib.xml on all nodes, and deleted the backups."""
     with lab.cluster(pacemaker=True) as spoilt:

@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from tests.extent import only_with_all
+import pytest
 
 from .fixtures import lab
 from .from_outside import EVERYTHING_ALLOWED, PLAN, harmless, repair
 from .lab import Lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 OLD = '<primitive id="vip" type="IPaddr"/>'
 FOR_SLES_16 = ("--target", "sles16", "--select", "RES018", "--yes", "--allow")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_dropped_agent_is_replaced_only_if_it_may_restart(lab: Lab) -> None:
     with lab.cluster(ssh=True, pacemaker=True, desk=True) as cluster:
         n1 = cluster["n1"]
@@ -32,7 +33,7 @@ def test_a_dropped_agent_is_replaced_only_if_it_may_restart(lab: Lab) -> None:
         cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_transport_is_changed_on_all_nodes(lab: Lab) -> None:
     with lab.cluster(**{**PLAN, "transport": "udpu", "links": 1}) as cluster:
         done = repair(cluster, "--target", "debian13", *EVERYTHING_ALLOWED)

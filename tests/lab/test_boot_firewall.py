@@ -9,15 +9,14 @@ from pathlib import PurePath
 import pytest
 
 from tests.distributions import differences
-from tests.extent import only_with_all
 
 from . import persistent
-from .codes import EVERYTHING
 from .fixtures import lab
 from .polling import until
 from .test_generate import LIMIT, described, files, install, put, rules
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 HOSTS = (
     ("rhel", "nftables", ["/etc/sysconfig/nftables.conf"]),
     ("rhel", "iptables", ["/etc/sysconfig/iptables", "/etc/sysconfig/ip6tables"]),
@@ -27,7 +26,7 @@ HOSTS = (
     # test_generate.py reboots with the same two services.
     ("ubuntu", "nftables", ["/etc/nftables.conf"]),
     ("ubuntu", "iptables", ["/etc/iptables/rules.v4", "/etc/iptables/rules.v6"]),
-)[: None if EVERYTHING else 2]
+)
 
 
 @pytest.fixture(scope="module")
@@ -70,7 +69,7 @@ def chains(node):
 
 
 @pytest.mark.parametrize(("name", "firewall", "paths"), HOSTS)
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_same_rules_after_a_reboot(rebooted, name, firewall, paths) -> None:
     node, before = rebooted[name, firewall]
     assert "5405" in str(before)

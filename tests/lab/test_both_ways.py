@@ -8,7 +8,7 @@ from tests import old_python
 from tests.stacks.stack import HOST
 
 from . import persistent
-from .codes import group, only_with_all
+from .codes import group
 from .fingerprint import changes
 from .fixtures import lab
 from .mending import Fixed
@@ -20,7 +20,7 @@ from .repairs_cluster import LEFTOVERS
 from .repairs_network import FIREWALL, FULL_FIREWALL, HOSTS
 
 __all__ = ["lab"]
-pytestmark = only_with_all
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 PACEMAKER = {"links": 2, "pacemaker": True}
 TABLES = (
     (FILES + LEFTOVERS, PACEMAKER),

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from .chaos.draw import COLLEAGUES, FAULTS, draw
+from .chaos.draw import draw
 from .chaos.trial import trial
 from .fixtures import lab
 from .lab import Lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 SEEDS = {
     16: "2 nodes, 2 links, attribute; starts-with-another-key (n2)",
     34: "2 nodes, 1 link; sample-cluster (n1)",
@@ -23,9 +24,3 @@ def test_a_repair_and_its_undo_do_no_harm(lab: Lab, seed: int) -> None:
     drawn = draw(seed)
     assert str(drawn).startswith(SEEDS[seed])
     assert trial(lab, drawn).violations == []
-
-
-def test_the_first_seeds_draw_every_fault_and_colleague() -> None:
-    draws = [draw(seed) for seed in range(1, 151)]
-    assert {fault for drawn in draws for fault in drawn.faults} == set(FAULTS)
-    assert {drawn.colleague for drawn in draws} == {None, *COLLEAGUES}

@@ -11,7 +11,7 @@ import pytest
 from tests.disks import disks, sbd, show
 
 from . import persistent, repairs, repairs_network
-from .codes import group, only_with_all
+from .codes import group
 from .faults import CLUSTER, DAEMONS, FILES, HOSTS, KEY, NETWORK
 from .fixtures import lab
 from .mending import SCHEMA
@@ -19,6 +19,7 @@ from .polling import until
 from .repairs_cluster import LEFTOVERS
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
 def diagnosis(node, hint=None):
@@ -56,7 +57,7 @@ def cluster(lab):
     found.switch.heal()
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_sixteen_nodes(lab):
     with lab.cluster(nodes=16, ssh=True) as cluster:
         causes, board = diagnosis(cluster["n1"])
@@ -93,7 +94,7 @@ def test_one_direction_is_lost(cluster):
     expect(cluster["n1"], ("CLU022", "n2 n3"))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_another_host_has_an_address_of_the_cluster(lab):
     with lab.cluster(links=2, ssh=True, pacemaker=True) as cluster:
         one, switch = cluster["n1"], cluster.switch
@@ -106,7 +107,7 @@ def test_another_host_has_an_address_of_the_cluster(lab):
         expect(one, ("CLU026", "n2"))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_two_faults_on_two_nodes(cluster):
     one, two, three = cluster.nodes
     with ExitStack() as undo:
@@ -118,7 +119,7 @@ def test_two_faults_on_two_nodes(cluster):
         expect(one, ("FW001", "n2"), ("RUN001", "n3"))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("seen", ["n1", "n3"])
 def test_a_node_is_cut_off_from_ssh_too(cluster, seen):
     cluster.switch.cut("n3", 0)
@@ -126,7 +127,7 @@ def test_a_node_is_cut_off_from_ssh_too(cluster, seen):
     expect(cluster[seen], ("RUN004", "n3"))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_multicast_is_filtered(lab):
     with lab.cluster(transport="udp", ssh=True) as cluster:
         cluster.switch.no_multicast()
@@ -135,7 +136,7 @@ def test_multicast_is_filtered(lab):
         expect(cluster["n1"], ("CLU024", "n1 n2"))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("replaced", [False, True], ids=["on-disk", "only-running"])
 def test_an_old_key_is_no_broken_path(cluster, replaced):
     three, restore = cluster["n3"], f"cp -a /tmp/key {KEY}"
@@ -216,7 +217,7 @@ def blames_first(cluster, fault):
     assert right(said), said[1]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("plan", "fault"),
     [
@@ -229,7 +230,7 @@ def test_faults_of_the_tables(lab, plan, fault):
     blames_first(lab.shared(ssh=True, **plan), fault)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_sbd_is_not_started_at_boot(lab):
     with disks(1) as (disk,), lab.cluster(ssh=True, pacemaker=True, **SYSTEMD) as cluster:
         sbd(disk, "-20", "create")

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 import pytest
 
 from tests.daemon.available import prefixes
-from tests.extent import only_with_all
 
 from .cluster import Cluster
 from .faults import CONF
@@ -19,7 +18,8 @@ from .test_generate import described, files
 
 __all__ = ["lab"]
 pytestmark = [
-    only_with_all,
+    pytest.mark.lab,
+    pytest.mark.exhaustive,
     pytest.mark.skipif("2.4" not in prefixes(), reason="needs a build of corosync 2.4"),
 ]
 OLD = "SYS004"

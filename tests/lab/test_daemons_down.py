@@ -9,10 +9,10 @@ from typing import NamedTuple
 import pytest
 
 from tests.required import require
+from tests.tiers import by_tier, typical
 
 from . import qnetd
 from .cluster import Cluster
-from .codes import only_with_all
 from .faults import CONF
 from .fixtures import lab
 from .lab import Lab
@@ -20,6 +20,7 @@ from .plan import SERVERS
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 UNITS = "/run/systemd/system"
 CHRONY = "/etc/chrony/chrony.conf"
 SAVE = f"cp {CONF} {CHRONY} /root"
@@ -37,6 +38,7 @@ class Fault(NamedTuple):
     words: tuple[str, ...]
     on_other: str = ""
     """What is run on n2 first."""
+    typical: bool = False
 
 
 def unit(name: str, text: str) -> str:
@@ -99,21 +101,23 @@ SERVE = (
     'echo COROSYNC_QNETD_OPTIONS=\\"-s off\\" > /etc/default/corosync-qnetd;'
     " systemctl restart corosync-qnetd\n"
 )
-QUICK = (
-    Fault(
-        "queued",
-        restarted_with(NEEDS, BETWEEN + HANGS, "start --no-block"),
-        "RUN017",
-        ("waits for lab-disk.service (through lab-storage.target)", "waiting for the array"),
+FAULTS = (
+    typical(
+        Fault(
+            "queued",
+            restarted_with(NEEDS, BETWEEN + HANGS, "start --no-block"),
+            "RUN017",
+            ("waits for lab-disk.service (through lab-storage.target)", "waiting for the array"),
+        )
     ),
-    Fault(
-        "requirement-failed",
-        restarted_with(NEEDS, BETWEEN + FAILS),
-        "RUN017",
-        ("requires lab-disk.service", "exit code 3", "cannot find the array"),
+    typical(
+        Fault(
+            "requirement-failed",
+            restarted_with(NEEDS, BETWEEN + FAILS),
+            "RUN017",
+            ("requires lab-disk.service", "exit code 3", "cannot find the array"),
+        )
     ),
-)
-MORE = (
     Fault(
         "requirement-masked",
         restarted_with(NEEDS, f"{BETWEEN}ln -s /dev/null {UNITS}/lab-disk.service\n"),
@@ -199,7 +203,7 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
 
 @pytest.mark.parametrize(
     "fault",
-    [*QUICK, *(pytest.param(fault, marks=only_with_all) for fault in MORE)],
+    by_tier(FAULTS),
     ids=lambda fault: fault.name,
 )
 def test_the_finding_gives_the_reason(cluster: Cluster, fault: Fault) -> None:

@@ -5,15 +5,17 @@ from __future__ import annotations
 import json
 from functools import partial
 
+import pytest
+
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.snapshots import make_member
 from hadoctor.diagnosis.compare import differences_between_nodes, flatten, make_anonymizer
 from hadoctor.target import DEFAULTS
-from tests.lab.codes import only_with_all
 from tests.lab.fixtures import lab
 from tests.lab.polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 LIMIT = 90
 GOOD = "/root/good"
@@ -57,7 +59,7 @@ def unchanged(cluster):
     assert until(look, nothing.__eq__, LIMIT) == nothing
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_difference_that_no_rule_looks_at(lab):
     with lab.cluster(pacemaker=True, ssh=True, token=5000, files={"/srv/app/keep": ""}) as cluster:
         one, two = cluster.nodes
@@ -87,7 +89,7 @@ def test_a_difference_that_no_rule_looks_at(lab):
         assert until(lambda: differences(compared())["n2"][:2], expected.__eq__, LIMIT) == expected
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_reboot_and_a_failover_change_nothing(lab):
     options = {"full": True, "chrony": True, "firewall": "firewalld", "links": 2}
     with lab.cluster(pacemaker=True, ssh=True, **options) as cluster:
@@ -105,7 +107,7 @@ def test_a_reboot_and_a_failover_change_nothing(lab):
         assert found == nothing
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_edited_agent_and_not_what_healthy_nodes_differ_in(lab):
     with lab.cluster(nodes=3, pacemaker=True, ssh=True, files={"/srv/app/keep": ""}) as cluster:
         one, _, three = cluster.nodes

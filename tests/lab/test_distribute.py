@@ -11,11 +11,13 @@ from pathlib import Path
 import pytest
 
 from hadoctor.facts.wire import decode
+from tests.tiers import exhaustive
 
-from .codes import EVERYTHING, only_with_all
 from .fixtures import lab  # noqa: F401
 from .node import CHECKOUT
 from .polling import until
+
+pytestmark = pytest.mark.lab
 
 CONF, KEY = "/etc/corosync/corosync.conf", "/etc/corosync/authkey"
 SLOWER = f"sed -i 's/token: .*/token: 2000/' {CONF}"
@@ -90,7 +92,7 @@ def readable(recording):
     return data + within([decode(line) for line in data.split(b"\n") if line.endswith(b"]")])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_valid_file_needs_consent_and_can_be_restored(cluster):
     one, two, _ = cluster.nodes
     one.sh(SLOWER, check=True)
@@ -105,7 +107,7 @@ def test_a_valid_file_needs_consent_and_can_be_restored(cluster):
     assert files(one) == edited
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_change_under_way_is_finished_by_hand(cluster):
     one, two, three = cluster.nodes
     one.sh(f"sed -i '/config_version/d; /^totem/a config_version: 9' {CONF}", check=True)
@@ -117,7 +119,7 @@ def test_a_change_under_way_is_finished_by_hand(cluster):
         assert node.read(CONF) == one.read(CONF)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_commands_if_the_node_cannot_fetch_the_key(cluster):
     one, _, three = cluster.nodes
     three.sh(f"{NEW_KEY}; mv /root/.ssh/id_ed25519 /root/id", check=True)
@@ -130,7 +132,7 @@ def test_commands_if_the_node_cannot_fetch_the_key(cluster):
     assert files(three)["authkey"] == files(one)["authkey"]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_file_that_corosync_rejects_there_ends_the_run(cluster):
     one, two, three = cluster.nodes
     one.sh(f"cp -p {KEY} {KEY}2; sed -i '/^totem/a keyfile: {KEY}2' {CONF}", check=True)
@@ -141,7 +143,7 @@ def test_a_file_that_corosync_rejects_there_ends_the_run(cluster):
     assert set(files(two)) == set(files(three)) == {"authkey"}
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_announced_reload_and_restart_are_enough(cluster):
     one, two, three = cluster.nodes
     two.sh(f"{SLOWER}; corosync-cfgtool -R", check=True)
@@ -155,7 +157,7 @@ def test_the_announced_reload_and_restart_are_enough(cluster):
     assert two.run("corosync-cmapctl", "-g", "totem.token").out.split()[-1] == "1000"
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_dry_run_and_other_repairs_change_nothing(cluster):
     one, two, three = cluster.nodes
     two.run("chmod", "644", KEY, check=True)
@@ -166,7 +168,7 @@ def test_a_dry_run_and_other_repairs_change_nothing(cluster):
     assert [node.fingerprint() for node in cluster.nodes] == before
 
 
-@pytest.mark.parametrize("seed", range(51 if EVERYTHING else 3))
+@pytest.mark.parametrize("seed", [0, 1, 2, *map(exhaustive, range(3, 51))])
 def test_an_interruption_leaves_whole_files(cluster, seed):
     """The moments are counted from a milestone, so that they hit the installation on any machine."""
     one, _, three = cluster.nodes

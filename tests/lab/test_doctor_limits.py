@@ -7,11 +7,10 @@ import sys
 import sysconfig
 from collections.abc import Iterator
 from contextlib import contextmanager
-from itertools import product
 
 import pytest
 
-from tests.extent import every_nth
+from tests.tiers import exhaustive
 
 from .cluster import CHECKOUT, Cluster
 from .fixtures import cluster, lab
@@ -19,6 +18,7 @@ from .node import Node
 from .test_faults import Said
 
 __all__ = ["cluster", "lab"]
+pytestmark = pytest.mark.lab
 HANGS = "#!/bin/sh\nexec sleep 60\n"
 FAILURES = {
     "fails": "#!/bin/sh\necho no >&2; exit 7\n",
@@ -41,10 +41,8 @@ def instead(node: Node, program: str, text: str, mode: int = 0o755) -> Iterator[
         node.run("umount", program, check=True)
 
 
-# Every second pair still has each failure and each program.
-@pytest.mark.parametrize(
-    ("failure", "program"), every_nth(2, product(FAILURES, ["crm_mon", "corosync-cmapctl", "nft"]))
-)
+@pytest.mark.parametrize("program", ["crm_mon", exhaustive("corosync-cmapctl"), exhaustive("nft")])
+@pytest.mark.parametrize("failure", FAILURES)
 def test_nothing_false(cluster: Cluster, program: str, failure: str) -> None:
     with instead(cluster["n1"], f"/usr/sbin/{program}", FAILURES[failure]):
         said = Said(cluster["n1"])
@@ -60,6 +58,7 @@ def test_a_tool_is_missing(cluster: Cluster) -> None:
     assert "live state unavailable: /usr/sbin/crm_mon is not executable" in said.text
 
 
+@pytest.mark.exhaustive
 def test_corosync_does_not_answer(cluster: Cluster) -> None:
     with instead(cluster["n1"], "/usr/sbin/corosync-cmapctl", HANGS):
         said = Said(cluster["n1"])
@@ -67,6 +66,7 @@ def test_corosync_does_not_answer(cluster: Cluster) -> None:
     assert said.errors == {"RUN001"}
 
 
+@pytest.mark.exhaustive
 def test_an_ordinary_user(cluster: Cluster) -> None:
     one = cluster["n1"]
     version = one.sh("/usr/bin/python3 -c 'import sys; print(sys.version_info[:2])'").out.strip()

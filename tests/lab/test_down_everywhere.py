@@ -5,8 +5,6 @@ from __future__ import annotations
 
 import pytest
 
-from tests.extent import only_with_all
-
 from .by_hand import follow
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -15,6 +13,7 @@ from .lab import Lab
 from .test_procedures import together
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 CONDITIONAL = "       (set -e"
 
 
@@ -34,7 +33,7 @@ def conditional(cluster: Cluster) -> list[str]:
     return [line.strip() for line in said.splitlines() if line.startswith(CONDITIONAL)]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_missing_brace(cluster: Cluster) -> None:
     """The names of the nodes are only readable with it."""
     stopped(cluster, f"sed -i '0,/^}}/{{/^}}/d}}' {CONF}")
@@ -44,7 +43,7 @@ def test_a_missing_brace(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_correction_by_hand(cluster: Cluster) -> None:
     stopped(cluster, f"sed -i 's/nodeid: 2/nodeid: 1/' {CONF}")
     (command,) = conditional(cluster)
@@ -56,7 +55,7 @@ def test_a_correction_by_hand(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_key_that_no_node_has(cluster: Cluster) -> None:
     """Without it, no node accepts the corrected file."""
     stopped(cluster, f"rm {KEY}; sed -i 's/transport: knet/transport: udpu/' {CONF}")

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.extent import further, only_with_all
+from tests.tiers import exhaustive
 
 from .cluster import Cluster
 from .fixtures import lab
@@ -21,6 +21,7 @@ from .plan import FLOATING
 from .polling import LIMIT, until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 CHECKOUT = Path(__file__).parent.parent.parent
 DUMMY = "/usr/lib/ocf/resource.d/heartbeat/Dummy"
 
@@ -68,6 +69,7 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
     assert not any(standby(node) for node in found.nodes)
 
 
+@pytest.mark.debian13
 def test_there_and_back(cluster: Cluster) -> None:
     one, two = holder(cluster)
     for drilled, other, here in ((one, two, one), (two, one, one)):
@@ -134,7 +136,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.parametrize("name", [*further("standby", "maintenance"), "failure", "down", "drill"])
+@pytest.mark.parametrize("name", ["standby", "maintenance", "failure", "down", "drill"])
 def test_refused(cluster: Cluster, name: str) -> None:
     inject, clear, said = REFUSED[name]
     one, two = holder(cluster)
@@ -182,6 +184,7 @@ def test_what_the_scheduler_cannot_know(cluster: Cluster) -> None:
         one.run("crm_resource", "--cleanup", timeout=30)
 
 
+@pytest.mark.exhaustive
 def test_the_limit(cluster: Cluster) -> None:
     one, _ = holder(cluster)
     one.sh(f"cp {DUMMY} /tmp/Dummy; sed -i 's/^dummy_stop() {{/&\\n    sleep 4/' {DUMMY}")
@@ -193,7 +196,7 @@ def test_the_limit(cluster: Cluster) -> None:
         one.sh(f"cp /tmp/Dummy {DUMMY}")
 
 
-@pytest.mark.parametrize("name", ["INT", *further("TERM"), "KILL"])
+@pytest.mark.parametrize("name", ["INT", exhaustive("TERM"), "KILL"])
 def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     one, _ = holder(cluster)
     before = configuration(one)
@@ -216,7 +219,7 @@ def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     assert configuration(one) == before
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_from_a_third_node_and_without_quorum(lab: Lab) -> None:
     with lab.cluster(nodes=3, pacemaker=True, fencing=False) as cluster:
         one = holder(cluster)[0]
@@ -236,7 +239,7 @@ def test_from_a_third_node_and_without_quorum(lab: Lab) -> None:
             assert "is offline" in said or "is unclean" in said
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_one_node_only(lab: Lab) -> None:
     with lab.cluster(nodes=1, pacemaker=True) as cluster:
         one = cluster.nodes[0]

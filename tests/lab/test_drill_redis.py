@@ -8,7 +8,6 @@ from collections.abc import Iterator
 import pytest
 
 from tests import required
-from tests.extent import only_with_all
 
 from .fixtures import lab
 from .lab import Lab
@@ -16,7 +15,7 @@ from .node import Node
 from .polling import until
 
 __all__ = ["lab"]
-pytestmark = only_with_all
+pytestmark = pytest.mark.lab
 PASSWORD = "current-password"
 CONF = f"dir /var/lib/redis\nrequirepass {PASSWORD}\nmasterauth {PASSWORD}\nrepl-diskless-sync-delay 0\n"
 CLONE = """<clone id="cache-clone"><meta_attributes id="cache-meta">

@@ -9,25 +9,22 @@ from functools import partial
 
 import pytest
 
-from tests.extent import only_with_all
+from tests.tiers import by_tier
 
 from . import pasting
 from .cluster import Cluster
-from .codes import group, named
+from .codes import group
 from .faults import CLUSTER, DAEMONS, FILES, HOSTS, NETWORK, Fault
 from .fixtures import cluster, lab
 from .node import Node
 from .polling import until
 
 __all__ = ["cluster", "lab"]
-USUAL = """
-    key-readable junk-line token-differs udpu-with-crypto key-missing another-address-for-a-name
-    maintenance unknown-property fencing-off moved agent-missing
-    no-monitor program-missing loop shared-memory-full limit-of-packets interface-down
-    """
-"""A fault for each family of rules, and for each source of evidence."""
+pytestmark = pytest.mark.lab
 FAULTS = pytest.mark.parametrize(
-    "fault", named(FILES + HOSTS + CLUSTER + DAEMONS + NETWORK, USUAL), ids=lambda f: f.name
+    "fault",
+    by_tier(FILES + HOSTS + CLUSTER + DAEMONS + NETWORK, pytest.mark.debian13),
+    ids=lambda f: f.name,
 )
 
 TITLE = "(?:probable cause|found|in the configuration|in the logs)"
@@ -96,7 +93,7 @@ def test_the_address_of_the_cluster_is_gone(cluster: Cluster) -> None:
     assert said.shown == "RUN050", said.text
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_agent_of_ones_own_is_no_mistake(cluster: Cluster) -> None:
     folder = "/usr/lib/ocf/resource.d/heartbeat"
     for node in cluster.nodes:
@@ -113,6 +110,7 @@ def test_an_agent_of_ones_own_is_no_mistake(cluster: Cluster) -> None:
     assert not said.errors, said.text
 
 
+@pytest.mark.debian13
 def test_afterwards_nothing_is_found(cluster: Cluster) -> None:
     cluster.wait_sound(60)
     for node in cluster.nodes:

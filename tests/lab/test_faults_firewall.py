@@ -3,11 +3,9 @@ the cluster's packets."""
 
 from __future__ import annotations
 
-from itertools import product
-
 import pytest
 
-from tests.extent import every_nth
+from tests.tiers import exhaustive
 
 from .cluster import Cluster
 from .fixtures import lab
@@ -17,12 +15,20 @@ from .test_faults import Said
 from .test_faults_outside import shown
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 BLOCK = "table inet lab { chain i { type filter hook input priority 0; udp dport 5405 drop; }; }"
 
 
-# Every second pair still has each firewall and each transport.
 @pytest.mark.parametrize(
-    ("transport", "kind"), every_nth(2, product(["knet", "udpu"], ["nftables", "iptables", "ufw"]))
+    ("transport", "kind"),
+    [
+        ("knet", "nftables"),
+        exhaustive("knet", "iptables"),
+        ("knet", "ufw"),
+        exhaustive("udpu", "nftables"),
+        ("udpu", "iptables"),
+        exhaustive("udpu", "ufw"),
+    ],
 )
 def test_sound(lab: Lab, kind: str, transport: str) -> None:
     with lab.cluster(firewall=kind, transport=transport) as cluster:
@@ -38,6 +44,7 @@ class TestManagers:
     def cluster(self, lab: Lab) -> Cluster:
         return lab.shared(full=True, pacemaker=True, chrony=True)
 
+    @pytest.mark.exhaustive
     def test_ufw_without_a_rule(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         one.sh("ufw --force enable", timeout=30, check=True)

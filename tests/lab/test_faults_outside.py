@@ -9,7 +9,6 @@ import pytest
 
 from . import pasting
 from .cluster import Cluster
-from .codes import only_with_all
 from .fingerprint import changes
 from .fixtures import lab
 from .lab import Lab
@@ -18,6 +17,7 @@ from .polling import until
 from .test_faults import Said, until_first
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
 def shown(node: Node, code: str, also: tuple[str, ...], heal: Callable[[], object]) -> None:
@@ -60,7 +60,7 @@ class TestPlain:
         cluster.switch.cut("n3", 1)
         shown(cluster["n3"], "RUN004", ("RUN002", "RUN005"), cluster.switch.heal)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_a_part_of_the_others(self, cluster: Cluster) -> None:
         cluster.switch.cut("n3", 0)
         cluster.switch.cut("n3", 1)
@@ -81,7 +81,7 @@ class TestPlain:
         cluster.wait_sound(30)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_ring_without_a_token(lab: Lab) -> None:
     """With udpu, a node that others hear but do not answer considers all others members."""
     with lab.cluster(nodes=3, transport="udpu", token=500) as cluster:
@@ -115,6 +115,7 @@ class TestFull:
         one.run("systemctl", "stop", "chrony", check=True)
         shown(one, "TIM001", (), lambda: one.run("systemctl", "start", "chrony"))
 
+    @pytest.mark.exhaustive
     def test_the_clock_is_off(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         one.set_time_offset(30)
@@ -148,6 +149,7 @@ class TestFull:
         assert "error SYS010 / is full" in said
         assert "✓ resources" in said  # The tools were still queried.
 
+    @pytest.mark.exhaustive
     def test_a_service_of_the_cluster_is_started_at_boot(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         unit = (
@@ -169,7 +171,7 @@ class TestFull:
 
         shown(one, "RES008", (), heal)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_pacemaker_is_stopped(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         one.run("systemctl", "stop", "pacemaker", timeout=60)

@@ -12,7 +12,6 @@ from hadoctor.facts.node.links import MIN_FLAPS
 
 from . import pasting
 from .cluster import Cluster
-from .codes import only_with_all
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
@@ -20,6 +19,7 @@ from .polling import until
 from .test_faults import Said
 
 __all__ = ["lab"]
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 LINK_1 = "corosync-cfgtool -s | sed '1,/LINK ID 1/d'"
 
 
@@ -30,7 +30,6 @@ def told(nodes: Sequence[Node], enough: Callable[[list[Said]], bool]) -> list[Sa
     return found
 
 
-@only_with_all
 def test_the_switch_takes_less_than_the_interfaces(lab: Lab) -> None:
     # Not a shared cluster: after packet loss, a daemon was once seen to hang for half a minute.
     with lab.cluster(nodes=3, links=2) as cluster:
@@ -95,7 +94,6 @@ def udpu(lab: Lab) -> Iterator[Cluster]:
         yield found
 
 
-@only_with_all
 class TestUdpu:
     """Large changes of the CIB never arrive. Both the sender and the node that drops them can tell."""
 

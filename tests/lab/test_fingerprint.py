@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import pytest
 
-from tests.extent import EVERYTHING, further
-
 from .cluster import Cluster
 from .fingerprint import changes
 from .fixtures import lab
 from .lab import Lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture
 def cluster(lab: Lab) -> Cluster:
-    """Only the further cases need systemd."""
-    return lab.shared(full=EVERYTHING, pacemaker=True, chrony=EVERYTHING, ssh=True)
+    return lab.shared(full=True, pacemaker=True, chrony=True, ssh=True)
 
 
 def test_looking_changes_nothing(cluster: Cluster) -> None:
@@ -43,13 +41,11 @@ def test_looking_changes_nothing(cluster: Cluster) -> None:
             "crm_attribute -n no-quorum-policy -v stop",
             "crm_attribute -n no-quorum-policy -D",
         ),
-        *further(
-            ("processes", "systemctl stop chrony", "systemctl start chrony"),
-            (
-                "file /etc/systemd/system/multi-user.target.wants/chrony.service",
-                "systemctl disable chrony",
-                "systemctl enable chrony",
-            ),
+        ("processes", "systemctl stop chrony", "systemctl start chrony"),
+        (
+            "file /etc/systemd/system/multi-user.target.wants/chrony.service",
+            "systemctl disable chrony",
+            "systemctl enable chrony",
         ),
     ],
 )

@@ -11,7 +11,6 @@ from pathlib import Path
 import pexpect
 import pytest
 
-from tests.extent import only_with_all
 from tests.stacks.stack import CHECKOUT
 
 from .fixtures import lab
@@ -22,6 +21,7 @@ from .polling import until
 from .services import NGINX, options
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 SAMPLE = Path("/etc/corosync/corosync.conf")
 """The configuration that Debian's package has installed on this machine."""
 PROMPT = r"exit=(\d+)> "
@@ -77,7 +77,7 @@ def commands(readme: str, names: tuple[str, ...]) -> Iterator[tuple[str, str]]:
                 yield name, line
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("agent", "shell"), [("systemd:nginx", "crm"), ("ocf:heartbeat:nginx", "pcs")]
 )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .fingerprint import changes
@@ -11,6 +13,7 @@ from .fixtures import cluster, lab
 from .mending import Fixed
 
 __all__ = ["cluster", "lab"]
+pytestmark = pytest.mark.lab
 CHECKOUT = Path(__file__).parent.parent.parent
 
 

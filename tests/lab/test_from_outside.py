@@ -6,7 +6,6 @@ import pexpect
 import pytest
 
 from tests.disks import disks, sbd, show
-from tests.extent import only_with_all
 
 from .cluster import Cluster
 from .faults import KEY
@@ -32,6 +31,7 @@ from .repairs import SBD_DISK
 from .test_sbd import SETTINGS
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 LEFT = {
     "key-is-a-folder": "SEC005",
     "limit-of-packets": "FW001",
@@ -56,7 +56,7 @@ INTENDED = {
 DIAGNOSE = ("diagnose", "--on", "n1")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("case", CASES, ids=lambda one: one.name)
 def test_one_command_repairs_it(lab: Lab, case: Case) -> None:
     with lab.cluster(**{**PLAN, **case.plan}) as cluster:
@@ -106,7 +106,7 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
         assert (undone.code, _mode(cluster)) == (0, "644"), undone
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
     with lab.cluster(**{**PLAN, "transport": "udpu", "links": 1}) as cluster:
         desk, to_knet = cluster.desk, ("--select", "TOT001")
@@ -143,7 +143,7 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
         assert "transport udpu" in cluster["n2"].sh("corosync-cfgtool -s").out
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_timeouts_of_a_running_sbd(lab: Lab) -> None:
     with disks(1) as (disk,), lab.cluster(**PLAN) as cluster:
         sbd(disk, "-115", "-420", "create")

@@ -22,10 +22,11 @@ from hadoctor.generate.read import read
 from hadoctor.generate.start_from import ImportedCluster, start_from
 from hadoctor.generate.values import toml
 from hadoctor.target import DEFAULTS
+from tests.tiers import exhaustive
 
 from . import persistent
 from .cluster import Cluster
-from .codes import EVERYTHING, group, only_with_all
+from .codes import group
 from .fixtures import lab
 from .inside import OF_THE_LAB, Result
 from .lab import Lab
@@ -34,6 +35,7 @@ from .plan import FLOATING, SERVERS
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
 FOLDER = "/root/made"
 KEY = bytes(range(1, 256)) + b"x"
@@ -187,14 +189,19 @@ def rules(node: Node) -> str:
 
 
 MADE = (
-    ("knet", "nftables", {"nodes": 2, "links": 2, "full": True, "chrony": True}),
-    ("udpu", "iptables", {"nodes": 2, "full": True, "chrony": True}),
-    ("udpu", "firewalld", {"nodes": 3, "ip": 6, "full": True}),
-    ("knet", "iptables", {"nodes": 5, "links": 2, "ip": 6}),
+    pytest.param(
+        "knet",
+        "nftables",
+        {"nodes": 2, "links": 2, "full": True, "chrony": True},
+        marks=pytest.mark.debian13,
+    ),
+    exhaustive("udpu", "iptables", {"nodes": 2, "full": True, "chrony": True}),
+    exhaustive("udpu", "firewalld", {"nodes": 3, "ip": 6, "full": True}),
+    exhaustive("knet", "iptables", {"nodes": 5, "links": 2, "ip": 6}),
 )
 
 
-@pytest.mark.parametrize(("transport", "firewall", "plan"), MADE if EVERYTHING else MADE[:1])
+@pytest.mark.parametrize(("transport", "firewall", "plan"), MADE)
 def test_made(lab: Lab, transport: str, firewall: str, plan: dict[str, Any]) -> None:
     with lab.cluster(blank=True, pacemaker=True, wait=False, **plan) as cluster:
         if plan.get("full") and firewall == "iptables":
@@ -243,7 +250,7 @@ def copied(cluster: Cluster, folder: Path) -> None:
     until_moved(cluster, "virtual_public_ip", "")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_tutorial_becomes_sound(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "tutorial"
     in_the_lab(folder)

@@ -6,7 +6,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from tests.extent import only_with_all
+import pytest
+
 from tests.required import require
 
 from . import qnetd
@@ -32,7 +33,7 @@ from .polling import until
 from .test_proxmox import TOTEM
 
 __all__ = ["lab"]
-pytestmark = only_with_all
+pytestmark = pytest.mark.lab
 IN_TURN = ("--yes", "--allow", "failover")
 """Everything but a stop of all nodes."""
 SBD = "/etc/default/sbd"

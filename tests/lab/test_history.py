@@ -14,13 +14,13 @@ from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from tests.diagnosis.history.test_corpus import seconds
 
-from .codes import only_with_all
 from .fixtures import lab
 from .inside import OF_THE_LAB
 from .plan import FLOATING
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 
 FILES = {"/etc/systemd/journald.conf": "[Journal]\nStorage=persistent\n"}
 ALICE = "useradd alice; echo 'alice ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/alice"
@@ -151,6 +151,7 @@ def assert_told(found, truths):
         assert shortest - TOLERANCE <= truth.outage <= longest + TOLERANCE, truth
 
 
+@pytest.mark.debian13
 def test_an_orderly_start_is_no_incident(quiet):
     assert quiet.code == 0, quiet
     assert "n1, n2 and n3" in quiet.out
@@ -164,24 +165,27 @@ def test_the_logs_and_status_of_a_boot_are_normal(boot_output, command, tmp_path
     assert ended.value.code == 0, capsys.readouterr().out
 
 
+@pytest.mark.debian13
 def test_from_all_nodes(cluster, truths):
     assert_told(incidents(cluster["n1"], "--all"), truths)
     assert_told(incidents(cluster["n3"], "--on", "n2"), truths)
 
 
+@pytest.mark.debian13
 def test_from_the_fenced_node_alone(cluster, truths):
     """It has the lines from before its reset, but not those of the others."""
     found = incidents(cluster[truths[-1].node])
     assert [(one["trigger"], one["node"]) for one in found[-2:]] == [one[:2] for one in truths[-2:]]
 
 
+@pytest.mark.debian13
 @pytest.mark.parametrize(
     "tool",
     [
         # Only the journal, as cutting the log files takes most of its time.
         pytest.param("crm_report -M", id="journal"),
-        pytest.param("crm_report", id="files", marks=only_with_all),
-        pytest.param("crm report", id="crmsh", marks=only_with_all),
+        pytest.param("crm_report", id="files", marks=pytest.mark.exhaustive),
+        pytest.param("crm report", id="crmsh", marks=pytest.mark.exhaustive),
     ],
 )
 def test_from_a_bundle(cluster, truths, tool):
@@ -193,18 +197,19 @@ def test_from_a_bundle(cluster, truths, tool):
     assert_told(incidents(node, bundle), truths)
 
 
+@pytest.mark.debian13
 def test_diagnose_points_to_the_fencing(cluster, truths):
     ran = cluster["n1"].hadoctor("diagnose", "--ignore", ",".join(OF_THE_LAB))
     assert ran.code == 0, ran
     assert len(re.findall(f"{truths[-1].node} was fenced .*: hadoctor history", ran.out)) == 1, ran
 
 
+@pytest.mark.debian13
 def test_why_ends_with_the_incident(cluster, truths):
     ran = cluster["n1"].hadoctor("why", truths[-1].node, "--all")
     assert truths[-1].says in " ".join(ran.out.partition("the last incident")[2].split()), ran
 
 
-@only_with_all
 @pytest.mark.parametrize(
     ("script", "trigger", "says"),
     [

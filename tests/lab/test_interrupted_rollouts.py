@@ -14,11 +14,12 @@ import pytest
 from . import available
 from .cluster import CHECKOUT, Cluster
 from .cluster_files import corosync_conf
-from .codes import only_with_all
 from .faults import CONF, KEY
 from .interruptions import KILL, Kind, healed, struck, tried
 from .plan import Plan
 from .rollouts import command
+
+pytestmark = pytest.mark.lab
 
 
 def repaired(code: str) -> Callable[[Cluster], list[str]]:
@@ -47,7 +48,7 @@ KINDS = (
 )
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("seed", range(int(os.environ.get("HADOCTOR_MOMENTS", "4"))))
 def test_a_random_moment(seed: int) -> None:
     available.require(True)
@@ -57,7 +58,7 @@ def test_a_random_moment(seed: int) -> None:
     assert not trial.violations, trial.log
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_dry_run_shows_the_rest() -> None:
     available.require(True)
     rolling = next(one for one in KINDS if one.name == "rolling")

@@ -7,13 +7,15 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from .codes import only_with_all
+import pytest
+
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 CONF = "/etc/corosync/corosync.conf"
 Report = dict[str, Any]
@@ -62,7 +64,7 @@ def test_two_quorate_partitions(lab: Lab) -> None:
         assert causes(report)[0] == "CLU022"
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_address_that_the_running_nodes_did_not_reload(lab: Lab) -> None:
     with lab.cluster(nodes=3, ssh=True) as cluster:
         one, two, _ = cluster.nodes
@@ -95,7 +97,7 @@ location here loop inf: n2
 """
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_resources(lab: Lab) -> None:
     with lab.cluster(nodes=3, pacemaker=True) as cluster:
         one, two, three = cluster.nodes
@@ -121,7 +123,7 @@ def test_resources(lab: Lab) -> None:
         diagnosed(one, lambda report: "RUN415" in causes(report))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_fencing_that_cannot_work_is_why_resources_wait(lab: Lab) -> None:
     with lab.cluster(nodes=3, pacemaker=True) as cluster:
         one, _, three = cluster.nodes

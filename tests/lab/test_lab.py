@@ -1,6 +1,6 @@
 """The lab creates healthy clusters of every kind, notices unhealthy ones, and really runs nodes.
 
-What the tests of hadoctor would fail without, such as fencing, is tested here only with LAB=all."""
+What the tests of hadoctor would fail without, such as fencing, is marked exhaustive."""
 
 from __future__ import annotations
 
@@ -9,16 +9,17 @@ from typing import Any
 
 import pytest
 
-from tests.extent import further, only_with_all
+from tests.tiers import exhaustive
 
 from .cluster import Cluster
 from .fixtures import lab
 from .inside import CommandError, LabError
 from .lab import Lab
-from .plan import FLOATING, Plan
+from .plan import FLOATING
 from .polling import LIMIT, until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
 def wait_for(holds: Callable[[], object], limit: float = LIMIT) -> None:
@@ -31,10 +32,15 @@ def wait_for(holds: Callable[[], object], limit: float = LIMIT) -> None:
     [
         {"links": 3, "nodes": 3},
         # Other tests wait for such clusters to become healthy, too.
-        *further({}, {"links": 2}, {"nodes": 1}, {"ip": 6, "links": 2}),
-        *further({"transport": "udpu"}, {"transport": "udp"}),
-        *further({"firewall": "nftables"}, {"firewall": "iptables"}),
-        *further({"firewall": "ufw", "ssh": True}),
+        exhaustive({}),
+        exhaustive({"links": 2}),
+        exhaustive({"nodes": 1}),
+        exhaustive({"ip": 6, "links": 2}),
+        exhaustive({"transport": "udpu"}),
+        exhaustive({"transport": "udp"}),
+        exhaustive({"firewall": "nftables"}),
+        exhaustive({"firewall": "iptables"}),
+        exhaustive({"firewall": "ufw", "ssh": True}),
     ],
     ids=str,
 )
@@ -42,24 +48,6 @@ def test_sound(lab: Lab, options: dict[str, Any]) -> None:
     with lab.cluster(**options) as cluster:
         assert cluster.sound() == []
         assert len(cluster.nodes) == cluster.plan.nodes
-
-
-@pytest.mark.parametrize(
-    "options",
-    [
-        {"nodes": 0},
-        {"transport": "tcp"},
-        {"transport": "udpu", "links": 2},
-        {"firewall": "pf"},
-        {"firewall": "firewalld"},
-        {"chrony": True},
-        {"ip": 5},
-    ],
-    ids=str,
-)
-def test_impossible(options: dict[str, Any]) -> None:
-    with pytest.raises(ValueError, match=r"must be|need"):
-        Cluster(Plan(**options))
 
 
 class TestLight:
@@ -129,7 +117,7 @@ class TestLight:
         cluster.wait_sound(LIMIT)
         assert one.run("crm_resource", "-W", "-r", "vip").code == 0
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_one_link_of_two(self, cluster: Cluster) -> None:
         cluster.switch.cut("n1", 1)
         wait_for(lambda: "n1: 1 connected links of 2" in cluster.sound())
@@ -140,7 +128,7 @@ class TestLight:
         cluster.switch.heal()
         cluster.wait_sound(LIMIT)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_faults_of_the_path(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         ping = ("ping", "-i", "0.02", "-W", "1", "-q", cluster["n2"].address(1))
@@ -162,7 +150,7 @@ class TestLight:
         assert one.run(*ping, "-c", "2", "-s", "1200").code == 0
         cluster.wait_sound(LIMIT)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_fencing(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
         before = two.pid
@@ -171,7 +159,7 @@ class TestLight:
         assert "n2: n2 is off" in cluster.sound()
         cluster.wait_sound(LIMIT)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_crash_is_fenced(self, cluster: Cluster) -> None:
         two = cluster["n2"]
         before = two.pid
@@ -179,7 +167,7 @@ class TestLight:
         wait_for(lambda: two.pid not in (None, before))
         cluster.wait_sound(LIMIT)
 
-    @only_with_all
+    @pytest.mark.exhaustive
     def test_power(self, cluster: Cluster) -> None:
         two = cluster["n2"]
         two.write("/etc/kept", "over a reboot")
@@ -196,13 +184,14 @@ class TestLight:
         cluster.wait_sound(LIMIT)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 class TestFull:
     """Two full nodes with everything; the tests use different firewalls."""
 
     @pytest.fixture
     def cluster(self, lab: Lab) -> Iterator[Cluster]:
-        cluster = lab.shared(full=True, pacemaker=True, chrony=True, ssh=True)
+        # ufw drops all packets while it changes its rules. On a busy machine that outlasts the usual token.
+        cluster = lab.shared(full=True, pacemaker=True, chrony=True, ssh=True, token=10_000)
         yield cluster
         for node in cluster.nodes:
             node.firewall("none")

@@ -2,12 +2,13 @@
 
 import json
 
-from tests.extent import only_with_all
+import pytest
 
 from .fixtures import lab
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 FLOOD = """echo $$ > /sys/fs/cgroup/system.slice/corosync.service/cgroup.procs
 { seq 5500; echo 'Digest does not match'; sleep 1; } | systemd-cat -t corosync"""
 
@@ -17,7 +18,7 @@ def found(node):
     return {one["code"]: one["severity"] for one in report["findings"]}
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_restarts_a_kill_and_a_flood(lab):
     with lab.cluster(full=True) as cluster:
         one = cluster["n1"]

@@ -18,7 +18,6 @@ from tests.docs.failures import failures
 from tests.docs.pages import PAGES, Block, Command, shows
 from tests.docs.sorting import for_the_lab, runnable
 from tests.docs.words import calls, parsed, parts
-from tests.extent import EVERYTHING
 
 from .by_hand import LIMIT, install
 from .cluster import Cluster
@@ -31,11 +30,10 @@ from .plan import FLOATING
 from .test_remote import wait_for_sshd
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 FOLDER = "/root/manual"
 CHANGED = "/root/cluster.crm"
 """A new configuration for this cluster, also as new.crm."""
-USUAL = "docs/on-call.md"
-"""Without LAB=all, only the first block of this page is typed."""
 SITE = f"""
 useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh &&
 echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin && cp -p {KEY} /root/key
@@ -47,8 +45,6 @@ ANSWERS = {r"\[y/N\] ": "y\n", r"type its name \(lab\): ": "lab\n", r"Ctrl-C": "
 def chosen() -> list[Block]:
     """Without the blocks whose commands are all part of a longer one."""
     found = [block for page in PAGES for block in runnable(page) if for_the_lab(block)]
-    if not EVERYTHING:
-        return [next(block for block in found if block.page == USUAL)]
     kept, seen = [], set()
     for block in sorted(found, key=lambda one: -len(one.commands)):
         bare = {one._replace(text=one.text.removeprefix("sudo ")) for one in block.commands}
@@ -60,7 +56,7 @@ def chosen() -> list[Block]:
 
 @pytest.fixture(scope="module")
 def cluster(lab: Lab) -> Cluster:
-    found = lab.shared(pacemaker=True, ssh=True, desk=True, full=EVERYTHING, chrony=EVERYTHING)
+    found = lab.shared(pacemaker=True, ssh=True, desk=True, full=True, chrony=True)
     for node in (*found.nodes, found.desk):
         install(node)
     for node in found.nodes:
@@ -126,6 +122,7 @@ def repaired(cluster: Cluster) -> str:
     return one.hadoctor("undo", "--list").out.splitlines()[-1].split()[0]
 
 
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("block", chosen(), ids=str)
 def test_it_works_as_written(cluster: Cluster, block: Block, tmp_path: Path) -> None:
     lines = [command.text for command in block.commands]

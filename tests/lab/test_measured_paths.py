@@ -8,11 +8,11 @@ from contextlib import contextmanager
 
 import pytest
 
-from .codes import only_with_all
 from .fixtures import lab
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 COUNTERS = """
 table bridge counted {
   counter own {}
@@ -96,7 +96,7 @@ def test_the_largest_packet(cluster):
     first(cluster["n1"], "NET342", "the largest that passes has 1234 bytes")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_saved_facts_keep_the_measurements(cluster):
     one = cluster["n1"]
     cluster.switch.drop("ip protocol icmp ip length > 1234")
@@ -108,7 +108,7 @@ def test_saved_facts_keep_the_measurements(cluster):
     assert "NET342" in until(later, lambda board: "NET342" in board)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     "plan", [{}, {"ip": 6}, {"transport": "udpu"}, {"transport": "udp"}], ids=str
 )
@@ -118,14 +118,14 @@ def test_loss(lab, plan):
         first(cluster["n1"], "NET341", r"between n1 and n2 on link 0: \d+ of \d+ pings")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("transport", ["knet", "udpu"])
 def test_delay(lab, transport):
     with lab.cluster(transport=transport) as cluster, cluster.switch.delay("n2", 400):
         first(cluster["n1"], "NET340", r"between n1 and n2 on link 0 takes \d+ ms.* 1000 ms")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_second_host(lab):
     with lab.cluster(ssh=True) as cluster, second_host(cluster.switch, "10.10.0.2"):
         first(cluster["n2"], "NET343", "another host .* answers for 10.10.0.2")
@@ -136,7 +136,7 @@ def test_a_second_host(lab):
         assert first(cluster["n1"], "NET343", "both answer", "--all")[0]["on"] == ["n2"]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("code", "match"),
     [

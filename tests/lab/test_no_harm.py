@@ -7,11 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.extent import only_with_all
-
 from . import mishaps
 from .cluster import Cluster
-from .faults import CONF, KEY
+from .faults import CONF
 from .fixtures import lab
 from .from_outside import PLAN
 from .judge import (
@@ -23,13 +21,12 @@ from .judge import (
     observe,
 )
 from .lab import Lab
-from .layout import LIMIT, SHORT_MSGWAIT, Layout, blank, built, everywhere
+from .layout import LIMIT, SHORT_MSGWAIT, Layout, built, everywhere
 from .mishaps import CLOSE_PORTS, NEW_KEY, OTHER_PORT, starts_after
-from .plan import FLOATING
 
 __all__ = ["lab"]
-TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
-RELEASED = TUTORIAL.with_name("released") / "ad235615" / "rollouts"
+pytestmark = pytest.mark.lab
+RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "ad235615" / "rollouts"
 RESTART = ("--allow", "restart")
 FAILOVER = ("--allow", "failover")
 STOP_CLUSTER = ("--stop-cluster", "lab")
@@ -53,7 +50,6 @@ def test_a_stop_of_all_nodes_does_not_lose_a_ticket(lab: Lab) -> None:
         assert harm_of_repair(repair(cluster, *RESTART, *STOP_CLUSTER), failover=False) == []
 
 
-@only_with_all
 def test_longer_timeouts_of_sbd_do_not_break_fencing(lab: Lab) -> None:
     with built(lab, Layout(sbd=SHORT_MSGWAIT)) as cluster:
         repaired = repair(cluster, *FAILOVER, *STOP_CLUSTER)
@@ -61,7 +57,6 @@ def test_longer_timeouts_of_sbd_do_not_break_fencing(lab: Lab) -> None:
         assert fencing_failure(cluster, repaired.after) == []
 
 
-@only_with_all
 def test_the_primary_stays_until_its_replica_has_caught_up(lab: Lab) -> None:
     with built(lab, Layout(replica=True)) as cluster:
         mishaps.not_restarted_since_upgrade(cluster, cluster["n1"])
@@ -70,14 +65,12 @@ def test_the_primary_stays_until_its_replica_has_caught_up(lab: Lab) -> None:
         assert harm_of_repair(repaired, failover=True) == []
 
 
-@only_with_all
 def test_a_restart_does_not_move_what_depends_on_a_transient_attribute(lab: Lab) -> None:
     with built(lab, Layout(links=2, attribute=True)) as cluster:
         everywhere(cluster, OTHER_PORT)
         assert harm_of_repair(repair(cluster, *RESTART), failover=False) == []
 
 
-@only_with_all
 def test_rolled_back_means_as_before(lab: Lab) -> None:
     """Nothing shows in advance that the database will not start again."""
     with built(lab, Layout(replica=True)) as cluster:
@@ -89,7 +82,6 @@ def test_rolled_back_means_as_before(lab: Lab) -> None:
         assert repaired.after.answers
 
 
-@only_with_all
 def test_only_the_reinstalled_node_is_restarted(lab: Lab) -> None:
     """The only node of the package's sample has the name of the sound node."""
     with built(lab, Layout(prefix="node")) as cluster:
@@ -101,14 +93,12 @@ def test_only_the_reinstalled_node_is_restarted(lab: Lab) -> None:
         assert harm_of_repair(repaired, failover=False) == []
 
 
-@only_with_all
 def test_another_key_and_a_closed_firewall_are_repaired_in_one_run(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         starts_after(f"{NEW_KEY}; {CLOSE_PORTS}")(cluster, cluster["n2"])
         assert_works(cluster, repair(cluster, *FAILOVER, *STOP_CLUSTER))
 
 
-@only_with_all
 def test_a_comment_in_all_files_is_removed_while_one_node_runs(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         mishaps.comment_behind_addresses(cluster, cluster["n2"])
@@ -117,7 +107,6 @@ def test_a_comment_in_all_files_is_removed_while_one_node_runs(lab: Lab) -> None
         everywhere(cluster, f"! grep 'ring0_addr.*#' {CONF}")
 
 
-@only_with_all
 def test_an_address_that_a_reload_refused_takes_effect(lab: Lab) -> None:
     with built(lab, Layout(nodes=3)) as cluster:
         mishaps.address_refused_at_reload(cluster, cluster["n3"])
@@ -126,7 +115,6 @@ def test_an_address_that_a_reload_refused_takes_effect(lab: Lab) -> None:
         assert_works(cluster, repaired)
 
 
-@only_with_all
 def test_a_missing_key_does_not_restart_one_node_with_a_new_port(lab: Lab) -> None:
     with built(lab, Layout(links=2)) as cluster:
         everywhere(cluster, OTHER_PORT)
@@ -136,7 +124,6 @@ def test_a_missing_key_does_not_restart_one_node_with_a_new_port(lab: Lab) -> No
         assert repaired.after.links == repaired.before.links
 
 
-@only_with_all
 def test_undo_does_not_close_the_firewall_of_a_member(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         starts_after(CLOSE_PORTS)(cluster, cluster["n2"])
@@ -147,7 +134,6 @@ def test_undo_does_not_close_the_firewall_of_a_member(lab: Lab) -> None:
             assert (harm_of_undo(undone), undone.ran.code) == ([], 5)
 
 
-@only_with_all
 def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         cluster["n1"].sh(
@@ -159,59 +145,6 @@ def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
         assert repair(cluster, *FAILOVER).after.intent == {"maintenance mode", "standby of n2"}
         assert repair(cluster, *FAILOVER, "--select", "PCM004").after.intent == {"standby of n2"}
         assert repair(cluster, *FAILOVER, "--select", "PCM005").after.intent == set()
-
-
-def from_the_tutorial(name: str) -> str:
-    """Only the addresses are the lab's: eth0 is the public network, and eth1 the private one."""
-    text = (TUTORIAL / name).read_text(encoding="utf-8")
-    return text.replace("2.0.0.", "10.10.1.").replace("1.0.0.3", FLOATING)
-
-
-def follow_the_tutorial(cluster: Cluster) -> None:
-    """The packages start their sample cluster, so the tutorial's commands to start it do nothing."""
-    primary, secondary = cluster.nodes
-    everywhere(cluster, from_the_tutorial("firewall.sh"))
-    everywhere(cluster, "systemctl enable --now corosync pacemaker")
-    primary.run("corosync-keygen", check=True)
-    key = primary.run("base64", "-w0", KEY, check=True).out
-    secondary.sh(f"echo {key} | base64 -d > {KEY}; chown root: {KEY}; chmod 400 {KEY}", check=True)
-    for node in cluster.nodes:
-        node.run("mkdir", "-p", "/etc/corosync/service.d", check=True)
-        node.write(CONF, from_the_tutorial("corosync.conf"))
-        node.write("/etc/corosync/service.d/pcmk", from_the_tutorial("service.d/pcmk"))
-        node.write("/etc/default/corosync", from_the_tutorial("default/corosync"))
-    everywhere(
-        cluster,
-        "service corosync start; update-rc.d pacemaker defaults 20 01; service pacemaker start;"
-        " until crm_mon -1 | grep -q Online:; do sleep 1; done",
-    )
-    primary.sh(f"set -e; {from_the_tutorial('crm.sh')}", timeout=LIMIT, check=True)
-    primary.run("crm_resource", "--wait", timeout=LIMIT, check=True)
-
-
-@only_with_all
-@pytest.mark.parametrize("place", ["desk", "primary"])
-def test_the_tutorial_works_after_one_run(lab: Lab, place: str) -> None:
-    """chrony stands in for the tutorial's ntp."""
-    hosts = ["primary", "secondary"]
-    files = {CONF: mishaps.SAMPLE} | {
-        f"n{number}:/etc/hosts": from_the_tutorial("hosts").replace("primary", host)
-        for number, host in enumerate(hosts, 1)
-    }
-    with blank(lab, hosts, files, links=2, chrony=True, fencing=False) as cluster:
-        follow_the_tutorial(cluster)
-        machine, where = (
-            (cluster.desk, ("--on", "primary")) if place == "desk" else (cluster["n1"], ())
-        )
-        command = ("diagnose", *where, "--fix-cluster", "--yes", *FAILOVER)
-        repaired = observe(cluster, machine, *command, "--stop-cluster", "lbcluster")
-        after = repaired.after
-        assert (after.fencers, len(after.members), after.answers) == ({"n1", "n2"}, 6, True)
-        assert [resource for resource, _ in after.places] == ["virtual_public_ip"]
-        assert "FAILED" not in repaired.said
-        report, plan, _ = f"\n{repaired.ran.out}".partition("\nplan:")
-        assert plan
-        assert report.count("\n") <= 40
 
 
 def test_a_rollout_of_an_earlier_release_is_undone(lab: Lab) -> None:

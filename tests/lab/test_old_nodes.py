@@ -9,7 +9,6 @@ import pytest
 from tests import old_python
 from tests.stacks.stack import HOST
 
-from .codes import only_with_all
 from .faults import CONF, KEY
 from .fixtures import lab
 from .from_outside import OTHER_PORT, PLAN, harmless, healthy, repair, undo
@@ -17,6 +16,7 @@ from .node import CHECKOUT
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 BEGIN = f"""
 import sys
 from hadoctor.collect.remote.route import SshRoute
@@ -100,7 +100,7 @@ def test_kept_listed_and_undone(cluster):
     assert (undone.code, undone.out, mode(cluster)) == (0, "undone: close the key on n2\n", "644")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_rolled_back_when_hadoctor_is_killed(cluster):
     with waiting(cluster):
         cluster.desk.run("pkill", "-KILL", "-f", "close the ke[y]", check=True)
@@ -113,14 +113,14 @@ def test_the_timer_rolls_back_when_the_agent_is_killed(cluster):
         assert rolled_back(cluster) == "hadoctor ended unexpectedly"
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_rolled_back_when_the_network_is_cut(cluster):
     with waiting(cluster):
         cluster.switch.cut("n99")
         assert rolled_back(cluster) == LOST
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("cluster", [True], ids=["full"], indirect=True)
 def test_systemd_rolls_back_when_the_whole_session_is_killed(cluster):
     with waiting(cluster):
@@ -132,7 +132,7 @@ def test_systemd_rolls_back_when_the_whole_session_is_killed(cluster):
         assert rolled_back(cluster) == "nobody confirmed it in time"
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_unfinished_rollout_is_mentioned_listed_and_undone(cluster):
     desk, before = cluster.desk, cluster["n2"].read(CONF)
     env = {"PYTHONPATH": str(CHECKOUT)}
@@ -146,7 +146,7 @@ def test_an_unfinished_rollout_is_mentioned_listed_and_undone(cluster):
     assert [node.read(CONF) for node in cluster.nodes] == [before, before]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_procedures_and_their_undo(lab):
     if lab.stack != HOST:
         pytest.skip("Python 3.6 is built for the machine's libraries")
@@ -172,7 +172,7 @@ def test_procedures_and_their_undo(lab):
         cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_host_keys_of_proxmox(lab):
     with lab.cluster(ssh=True) as cluster:
         one, folder = cluster["n1"], "/etc/pve/nodes/n2"

@@ -5,7 +5,6 @@ import shutil
 
 import pytest
 
-from tests.extent import further, only_with_all
 from tests.packages.built import dist
 
 from .faults import KEY
@@ -14,6 +13,7 @@ from .fixtures import lab
 from .test_remote import wait_for_sshd, written
 
 __all__ = ["dist", "lab"]
+pytestmark = pytest.mark.lab
 
 NO_PSUTIL = "rm -rf /usr/lib/python3/dist-packages/psutil"
 FORMS = {
@@ -35,8 +35,8 @@ KILLED_DURING_REPAIR = """{} diagnose --fix --yes --select FW001 &
 
 
 # tests/packages installs the .deb too. The zip is the harder case, as the timer must run from it.
-@pytest.mark.parametrize("form", ["pyz", *further("deb")])
-@only_with_all
+@pytest.mark.parametrize("form", ["pyz", "deb"])
+@pytest.mark.exhaustive
 def test_from_installation_to_removal(form, lab, dist):
     install, program, remove = FORMS[form]
     with lab.cluster(ssh=True) as cluster:

@@ -8,14 +8,16 @@ from typing import Any, NamedTuple
 
 import pytest
 
+from tests.tiers import by_tier, typical
+
 from .cluster import Cluster
-from .codes import EVERYTHING, only_with_all
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 CONF = "/etc/corosync/corosync.conf"
 UDP = {"transport": "udp", "ssh": True}
@@ -55,6 +57,7 @@ class Fault(NamedTuple):
     make: Callable[[Cluster], object]
     pattern: str
     plan: Mapping[str, Any] = {}
+    typical: bool = False
 
 
 def tc(node: Node, direction: str) -> None:
@@ -64,8 +67,12 @@ def tc(node: Node, direction: str) -> None:
 
 
 FAULTS = (
-    Fault(
-        "dropped-here", lambda c: tc(c["n1"], "ingress"), "^error NET350 .*from n2 arrive on eth0"
+    typical(
+        Fault(
+            "dropped-here",
+            lambda c: tc(c["n1"], "ingress"),
+            "^error NET350 .*from n2 arrive on eth0",
+        )
     ),
     Fault(
         "refused",
@@ -107,14 +114,14 @@ FAULTS = (
 )
 
 
-@pytest.mark.parametrize("fault", FAULTS if EVERYTHING else FAULTS[:3], ids=lambda one: one.name)
+@pytest.mark.parametrize("fault", by_tier(FAULTS), ids=lambda one: one.name)
 def test_the_stage_is_named(lab: Lab, fault: Fault) -> None:
     with lab.cluster(**fault.plan) as cluster:
         fault.make(cluster)
         assert "check the power" not in expect(cluster["n1"], fault.pattern)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_two_clusters_on_one_multicast_address(lab: Lab) -> None:
     """With different node IDs: if they collide, corosync may exit."""
     with lab.cluster(nodes=4, **UDP) as cluster:
@@ -129,7 +136,7 @@ def test_two_clusters_on_one_multicast_address(lab: Lab) -> None:
             expect(cluster["n1"], r"NET353 .*another cluster uses .*: 10\.10\.0\.[34]", *options)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_different_names_lead_to_different_multicast_addresses(lab: Lab) -> None:
     with lab.cluster(**UDP) as cluster:
         edit(cluster["n1"], "/mcastaddr/d")
@@ -139,7 +146,7 @@ def test_different_names_lead_to_different_multicast_addresses(lab: Lab) -> None
         assert "CLU024" not in cluster["n1"].hadoctor("diagnose", "--all").out
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_bindnetaddr_outside_the_networks_of_the_node(lab: Lab) -> None:
     with lab.cluster(ssh=True) as cluster:
         for node, network in zip(cluster.nodes, ("10.10.5.0", "10.10.0.0"), strict=True):

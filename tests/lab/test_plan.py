@@ -8,13 +8,14 @@ from collections import Counter
 
 import pytest
 
+from tests.tiers import by_tier
+
 from .changes import AGENT, AGENT_FOLDER, AGENT_NAMES, BASE, CHANGES, JOURNAL
-from .codes import named
 from .fixtures import lab  # noqa: F401 a fixture
 from .polling import until
 
-USUAL = "first-in-group with-crm over-ssh standby promoted-elsewhere"
-"""A restart, a reload, a secret, a move, and a promotion."""
+pytestmark = pytest.mark.lab
+
 CALLS = {
     "restart": lambda one: [("stop", one["node"]), ("start", one["node"])],
     "move": lambda one: [("stop", one["node"]), ("start", one["to"])],
@@ -60,7 +61,7 @@ def predicted(plan):
     )
 
 
-@pytest.mark.parametrize("change", named(CHANGES, USUAL), ids=lambda one: f"{one.code}-{one.name}")
+@pytest.mark.parametrize("change", by_tier(CHANGES), ids=lambda one: f"{one.code}-{one.name}")
 def test_the_cluster_does_what_was_predicted(prepared, change):
     one = prepared.nodes[0]
     if one.plan.stack == "debian13" and re.search(

@@ -18,17 +18,17 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULT
 
 from .cluster_files import corosync_conf
-from .codes import EVERYTHING, only_with_all
 from .faults import CONF
 from .fixtures import lab
 from .plan import Plan
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
-def case(*values, name, always=False):
-    return pytest.param(*values, id=name, marks=() if always else only_with_all)
+def case(*values, name, typical=False):
+    return pytest.param(*values, id=name, marks=() if typical else pytest.mark.exhaustive)
 
 
 def predicted(old, new):
@@ -119,12 +119,12 @@ def values(option):
 
 def options():
     sections = ("totem", "totem.interface", "quorum", "system", "logging")
-    found = [one for one in schema_for(DEFAULT).options.values() if one.section in sections]
-    return found if EVERYTHING else found[::5]
+    return [one for one in schema_for(DEFAULT).options.values() if one.section in sections]
 
 
+@pytest.mark.exhaustive
 def test_options_are_reloaded_as_predicted(lab):
-    """Adds, changes and removes the options that take numbers or words: all of them with LAB=all."""
+    """Adds, changes and removes the options that take numbers or words."""
     wrong, tried = [], set()
     with lab.cluster(nodes=1) as cluster:
         (node,) = cluster.nodes
@@ -186,8 +186,8 @@ def moved(text):
 @pytest.mark.parametrize(
     ("links", "change", "needs"),
     [
-        case(2, with_key(PORT, 5500), Requires.ROLLING_RESTART, name="port-of-two", always=True),
-        case(1, with_key(PORT, 5500), Requires.FULL_STOP, name="only-port", always=True),
+        case(2, with_key(PORT, 5500), Requires.ROLLING_RESTART, name="port-of-two", typical=True),
+        case(1, with_key(PORT, 5500), Requires.FULL_STOP, name="only-port", typical=True),
         case(1, with_key("totem.netmtu", 1400), Requires.ROLLING_RESTART, name="netmtu"),
         case(1, with_key("totem.cluster_name", "new"), Requires.ROLLING_RESTART, name="name"),
         case(
@@ -248,8 +248,8 @@ def test_a_restart_in_turn_keeps_or_splits_the_cluster(lab, links, change, needs
 @pytest.mark.parametrize(
     ("before", "after", "two_node"),
     [
-        case(3, 2, True, name="3-to-2", always=True),
-        case(1, 2, False, name="1-to-2-without-two-node", always=True),
+        case(3, 2, True, name="3-to-2", typical=True),
+        case(1, 2, False, name="1-to-2-without-two-node", typical=True),
         case(1, 2, True, name="1-to-2"),
         case(2, 3, True, name="2-to-3"),
         case(2, 4, True, name="2-to-4"),
@@ -257,7 +257,7 @@ def test_a_restart_in_turn_keeps_or_splits_the_cluster(lab, links, change, needs
         case(3, 1, True, name="3-to-1"),
     ],
 )
-@only_with_all
+@pytest.mark.exhaustive
 def test_quorum_while_nodes_are_added_or_removed(lab, before, after, two_node):
     with lab.cluster(nodes=before) as cluster:
         first, staying = cluster.nodes[0], cluster.nodes[:after]
@@ -299,7 +299,7 @@ def test_the_running_daemon_counts_and_not_its_file(lab):
         assert result.code == 1
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_running_daemon_counts_and_not_its_file_but_a_single_node_has_no_port(lab):
     """knet opens a port only for another node, and then takes the one that a reload has stored."""
     with lab.cluster(nodes=1) as cluster:

@@ -13,12 +13,11 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.extent import only_with_all
 from tests.required import require
+from tests.tiers import by_tier, typical
 
 from . import by_hand, qnetd, service_faults, services
 from .cluster import Cluster
-from .codes import named
 from .faults import CONF
 from .fingerprint import changes
 from .fixtures import lab
@@ -43,6 +42,7 @@ from .soundness import status_of
 from .test_generate import described, files, installed, put
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 TWO = {"full": True, "pacemaker": True, "ssh": True, "desk": True, "token": 3000}
 THREE, FOUR = {**TWO, "nodes": 3}, {**TWO, "nodes": 4}
 DEVICE = {**THREE, "blank": True, "chrony": True}
@@ -66,6 +66,7 @@ class State(NamedTuple):
     """Whether hadoctor only doubts that the node comes back."""
     loss_harms: bool = False
     """Whether a sudden loss of the node would do the same harm, so that the gauge must not say "survives"."""
+    typical: bool = False
 
 
 def fault(name):
@@ -217,8 +218,14 @@ STATES = (
         says="shutdown-lock",
     ),
     State("dependent-restarts", TWO, "moves", FOLLOWER, says='"restart"'),
-    State(
-        "moves-back", TWO, "moves", "crm configure location home web 1000: $ACTIVE", comes_back=True
+    typical(
+        State(
+            "moves-back",
+            TWO,
+            "moves",
+            "crm configure location home web 1000: $ACTIVE",
+            comes_back=True,
+        )
     ),
     State(
         "last-fencer",
@@ -542,7 +549,7 @@ def comes_back(cluster: Cluster, node: Node, expected: bool) -> bool:
     return not cluster.sound()
 
 
-@pytest.mark.parametrize("state", named(STATES, "moves-back ban"), ids=lambda state: state.name)
+@pytest.mark.parametrize("state", by_tier(STATES), ids=lambda state: state.name)
 def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
     with started(lab, state.cluster) as cluster:
         roles = roles_of(cluster)
@@ -606,7 +613,7 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
             assert restarted == {*said["restarts_on_return"]}
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("removed", ["pcs", "crmsh", "crmsh pcs"])
 def test_the_printed_commands_work_and_the_question_changes_nothing(lab: Lab, removed: str) -> None:
     with started(lab, TWO) as cluster:

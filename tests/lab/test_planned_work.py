@@ -11,7 +11,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from hadoctor.report import FORMATS
-from tests.extent import only_with_all
 from tests.report.promtool import assert_alerts, samples
 
 from .cluster import Cluster
@@ -23,6 +22,7 @@ from .services import LIMIT, NGINX, options, settle
 from .test_rolling_update import waited
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 VIEWS = (), ("--all",)
 AGE = r"(?:less than a minute|\d min) ago"
 
@@ -73,7 +73,7 @@ def web(lab: Lab) -> Cluster:
     return lab.shared(boot_ids=True, **options(NGINX))
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("state", "lifetime"),
     [("standby", "forever"), ("standby", "reboot"), ("maintenance", "forever")],
@@ -93,7 +93,7 @@ def test_a_node_that_is_set_aside(web: Cluster, state: str, lifetime: str) -> No
         web["n1"].run(*attribute, "--delete", check=True)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_node_is_stopped_switched_off_and_booted(web: Cluster) -> None:
     survivor, node = web.nodes
     began = time.time()
@@ -116,7 +116,7 @@ def test_a_node_is_stopped_switched_off_and_booted(web: Cluster) -> None:
         assert_planned(texts, "stopped", began, ended)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_node_that_shuts_down(web: Cluster) -> None:
     began = time.time()
     web["n2"].run("systemctl", "poweroff")
@@ -130,7 +130,7 @@ def test_a_node_that_shuts_down(web: Cluster) -> None:
         assert_planned(texts, "stopped", began, ended)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("survives", [True, False])
 def test_the_gauge_predicts_a_power_failure(web: Cluster, survives: bool) -> None:
     active, standby = NGINX.active(web), NGINX.standby(web)
@@ -161,7 +161,7 @@ def backdate_logs(node: Node, seconds: int) -> None:
         node.write(path, text, 0o660)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_stop_is_still_known_after_hours_and_other_trouble(lab: Lab) -> None:
     with lab.cluster(nodes=3, pacemaker=True) as cluster:
         observer, node, other = cluster.nodes

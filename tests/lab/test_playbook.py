@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-import os
 import shlex
 import shutil
-import subprocess
 
 import pytest
 
@@ -21,6 +19,7 @@ from .plan import Plan
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 INVENTORY = """\
 [alpha]
 n1
@@ -53,23 +52,7 @@ def _ansible() -> None:
     required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
 
 
-@pytest.mark.real
-def test_a_template_in_a_finding_stays_text(tmp_path) -> None:
-    program = tmp_path / "hadoctor"
-    program.write_text("#!/bin/sh\necho 'HADOCTOR WARNING - {{ 6 * 7 }} | errors=0'; exit 1\n")
-    program.chmod(0o755)
-    options = {"hadoctor_command": str(program), "hadoctor_reports": str(tmp_path), "cluster": "c"}
-    folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
-    subprocess.run(
-        ["ansible-playbook", "-i", "n1,", "-e", json.dumps(options), PLAYBOOK],
-        env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", **folders},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        check=True,
-    )
-    assert (tmp_path / "summary.txt").read_text() == "c: WARNING - (( 6 * 7 ))\n"
-
-
+@pytest.mark.exhaustive
 def test_the_worst_cluster_comes_first(lab: Lab) -> None:
     with lab.cluster(nodes=4, ssh=True, desk=True, files=FILES, wait=False) as both:
         desk = both.desk

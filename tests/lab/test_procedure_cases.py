@@ -1,4 +1,4 @@
-"""Each procedure, typed as printed. Most of them run only with LAB=all."""
+"""Each procedure, typed as printed."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ import pytest
 
 from tests.disks import disks, sbd, show
 from tests.stacks.stack import HOST
+from tests.tiers import by_tier
 
 from .by_hand import type_in
-from .codes import EVERYTHING, only_with_all
 from .faults import CONF
 from .fingerprint import changes
 from .fixtures import lab
@@ -20,13 +20,12 @@ from .repairs import SBD_DISK, WAIT
 from .repository import download, offer
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 CASES = sorted((*host.CASES, *network.CASES, *pacemaker.CASES), key=lambda case: len(case.plan))
 """Those with the same cluster follow each other."""
 
 
-@pytest.mark.parametrize(
-    "case", [one for one in CASES if one.always or EVERYTHING], ids=lambda case: case.source
-)
+@pytest.mark.parametrize("case", by_tier(CASES), ids=lambda case: case.source)
 def test_followed(lab: Lab, case: Case) -> None:
     try:
         followed(lab.shared(**case.plan), case)
@@ -35,7 +34,7 @@ def test_followed(lab: Lab, case: Case) -> None:
         raise
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("case", devices.DISK, ids=lambda case: case.source)
 def test_with_an_sbd_disk(lab: Lab, case: Case) -> None:
     with disks(1) as (disk,), lab.cluster(**PACEMAKER) as cluster:
@@ -44,7 +43,7 @@ def test_with_an_sbd_disk(lab: Lab, case: Case) -> None:
         followed(cluster, case)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("case", packages.CASES, ids=lambda case: case.packages[0])
 def test_with_packages(lab: Lab, case: Case, tmp_path) -> None:
     if lab.stack != HOST:
@@ -55,7 +54,7 @@ def test_with_packages(lab: Lab, case: Case, tmp_path) -> None:
         followed(cluster, case)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_node_leaves_after_the_procedure_was_printed(lab: Lab) -> None:
     """Its commands notice that, and change nothing: not even maintenance-mode."""
     cluster = lab.shared(**PACEMAKER)

@@ -10,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from hadoctor.repair.planners.script import fetch, on_each, send
-from tests.extent import only_with_all
 
 from .by_hand import follow
 from .cluster import Cluster
@@ -20,6 +19,7 @@ from .lab import Lab
 from .node import Node
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 ADDRESS = "ip -brief address show eth0"
 
 
@@ -67,7 +67,7 @@ def one_cluster(cluster: Cluster) -> None:
         )
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_wrong_votes(cluster: Cluster) -> None:
     """All nodes are members but without quorum; none of them is down."""
     for node in cluster.nodes:
@@ -77,7 +77,7 @@ def test_wrong_votes(cluster: Cluster) -> None:
     one_cluster(cluster)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_key_that_is_cut_off(cluster: Cluster) -> None:
     """The other node has the right key and keeps running."""
     one, two = cluster.nodes
@@ -89,7 +89,7 @@ def test_a_key_that_is_cut_off(cluster: Cluster) -> None:
     assert before["processes"] == one.fingerprint()["processes"]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_another_cipher_on_one_node(cluster: Cluster) -> None:
     """Neither node knows which file is right, so nothing is copied."""
     two = cluster.nodes[1]
@@ -101,7 +101,7 @@ def test_another_cipher_on_one_node(cluster: Cluster) -> None:
     assert files == [node.read(CONF) for node in cluster.nodes]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_no_node_starts_with_the_file(cluster: Cluster) -> None:
     for node in cluster.nodes:
         conf(node, "s/transport: knet/transport: udpu/")
@@ -110,7 +110,7 @@ def test_no_node_starts_with_the_file(cluster: Cluster) -> None:
     one_cluster(cluster)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_one_node_does_not_start_with_its_file(cluster: Cluster) -> None:
     two = cluster.nodes[1]
     conf(two, "s/aes256/rot13/")
@@ -119,7 +119,7 @@ def test_one_node_does_not_start_with_its_file(cluster: Cluster) -> None:
     one_cluster(cluster)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("number", [1, 2])
 def test_a_mistake_in_the_file_while_it_runs(cluster: Cluster, number: int) -> None:
     """If only one node has it, the others have the right file. If all have it, the running settings
@@ -131,7 +131,7 @@ def test_a_mistake_in_the_file_while_it_runs(cluster: Cluster, number: int) -> N
     assert "two_node: 1" in cluster.nodes[1].read(CONF)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("change", "wanted"),
     [
@@ -154,6 +154,7 @@ def test_improvements(cluster: Cluster, change: str, wanted: str) -> None:
     assert before == [node.sh(ADDRESS).out for node in cluster.nodes]
 
 
+@pytest.mark.exhaustive
 def test_a_weak_key(cluster: Cluster) -> None:
     """A reload makes all nodes read their keys. If those differ, the nodes fence each other."""
     for node in cluster.nodes:
@@ -167,7 +168,7 @@ def test_a_weak_key(cluster: Cluster) -> None:
     assert cluster.nodes[1].sh(f"cmp -n 256 /dev/zero {KEY}").code == 1
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_port_that_a_reload_has_not_changed(cluster: Cluster) -> None:
     """The daemon shows the new port, but listens on the old one."""
     for node in cluster.nodes:
@@ -192,7 +193,7 @@ def test_a_file_with_an_unusual_path_is_copied(cluster: Cluster, path: str) -> N
         assert node.sh("test -e hit -o -e /root/hit").code == 1
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_hosts_file_that_is_right(cluster: Cluster) -> None:
     """The nodelist is wrong."""
     for node in cluster.nodes:

@@ -16,7 +16,6 @@ from hadoctor.repair.planners.script import activate, restart_each, script
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
 from hadoctor.target import DEFAULT
-from tests.extent import only_with_all
 
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -26,7 +25,7 @@ from .lab import Lab
 from .polling import until
 
 __all__ = ["lab"]
-pytestmark = only_with_all
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 SITE = ClusterContext("n1", ("n2",), all_are_members=True, pacemaker=True, shell=Shell.PCS)
 AGENT = """#!/bin/sh
 # A replica may only be promoted once the test has created /run/current.

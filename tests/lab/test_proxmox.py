@@ -16,7 +16,10 @@ from .procedures.case import Case, followed
 
 __all__ = ["lab"]
 PMXCFS = os.environ.get("HADOCTOR_PMXCFS", "")
-pytestmark = pytest.mark.skipif(not PMXCFS, reason="Debian has no pmxcfs: set HADOCTOR_PMXCFS")
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.skipif(not PMXCFS, reason="Debian has no pmxcfs: set HADOCTOR_PMXCFS"),
+]
 
 TOTEM = "totem {\n    config_version: 5\n    interface {\n        linknumber: 0\n    }"
 FILES = {CONF: corosync_conf(Plan(nodes=3)).replace("totem {", TOTEM)}

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from .codes import only_with_all
+import pytest
+
 from .faults import CONF
 from .fixtures import lab
 from .test_what_changed import expect
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 LOG = "/var/log/corosync/corosync.log"
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_log_of_a_stopped_corosync_stays_as_it_is(lab):
     with lab.cluster(nodes=1, full=True) as cluster:
         (one,) = cluster.nodes
@@ -27,7 +29,7 @@ def test_the_log_of_a_stopped_corosync_stays_as_it_is(lab):
         assert exits() != before
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_change_of_the_cib_without_its_backups(lab):
     with lab.cluster(pacemaker=True, fencing=False, ssh=True) as cluster:
         cluster["n1"].sh("crm_resource -r vip -p nic -v nosuch0", check=True)

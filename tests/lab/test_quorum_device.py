@@ -13,7 +13,6 @@ from tests.required import require
 from . import qnetd
 from .by_hand import follow
 from .cluster import Cluster
-from .codes import only_with_all
 from .faults import CONF
 from .fixtures import lab
 from .inside import OF_THE_LAB
@@ -27,6 +26,7 @@ from .repairs import Mend
 from .test_generate import described, files, installed, nothing_found, put
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 MENDS = (
     Mend(
         "device-is-down",
@@ -99,7 +99,7 @@ def test_without_the_other_node_it_goes_on(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("mend", MENDS, ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
@@ -113,7 +113,7 @@ def _by_hand(node: Node) -> str:
     return str(said.report["plan"]["protocols"])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_without_certificates_it_is_for_a_human(cluster: Cluster) -> None:
     one = cluster.nodes[0]
     base = f"{qnetd.NET}/nssdb"
@@ -127,14 +127,14 @@ def test_without_certificates_it_is_for_a_human(cluster: Cluster) -> None:
         one.sh("systemctl start corosync-qdevice", check=True)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("case", devices.QUORUM, ids=lambda case: case.source)
 def test_followed(cluster: Cluster, case: Case) -> None:
     followed(cluster, case)
     with_all_votes(cluster)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_encryption_to_the_server_keeps_the_vote(cluster: Cluster) -> None:
     """Its procedure, run as printed: first the certificates, which no node has yet."""
     for node in cluster.nodes:
@@ -151,7 +151,7 @@ def test_encryption_to_the_server_keeps_the_vote(cluster: Cluster) -> None:
         assert "tls: required" in node.read(CONF)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_another_transport_keeps_the_vote(cluster: Cluster) -> None:
     """Corosync stops on all nodes for it, and the quorum device with it."""
     for node in cluster.nodes:

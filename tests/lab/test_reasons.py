@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from .codes import only_with_all
+import pytest
+
 from .faults import CONF
 from .fixtures import lab
 from .polling import until
 from .silent_failures import configured
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 SHOP = "/usr/lib/ocf/resource.d/heartbeat/Shop"
 FAILING = """dummy_start() {
     ocf_log err "the licence expired on Monday"
@@ -31,7 +33,7 @@ def first(node, *words, options=()):
     assert all(one in found for one in words), found
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_agent_names_the_cause_before_its_exit_reason(lab):
     with lab.cluster(pacemaker=True, ssh=True) as cluster:
         one, two = cluster.nodes
@@ -45,7 +47,7 @@ def test_an_agent_names_the_cause_before_its_exit_reason(lab):
         first(one, *words, options=["--all"])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_lines_before_findif_failed(lab):
     with lab.cluster(pacemaker=True, nodes=1) as cluster:
         (one,) = cluster.nodes
@@ -55,7 +57,7 @@ def test_the_lines_before_findif_failed(lab):
         first(one, "RUN044", "Invalid netmask specification [33]", options=["--select", "RUN"])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_unit_names_the_cause(lab):
     with lab.cluster(pacemaker=True, full=True, chrony=True) as cluster:
         for node in cluster.nodes:
@@ -65,7 +67,7 @@ def test_a_unit_names_the_cause(lab):
         first(cluster["n1"], "RUN044", "the licence expired on Monday")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_daemon_that_still_runs_with_the_port_of_an_earlier_file(lab):
     with lab.cluster(nodes=3, ssh=True) as cluster:
         one, _, three = cluster.nodes
@@ -80,7 +82,7 @@ def test_a_daemon_that_still_runs_with_the_port_of_an_earlier_file(lab):
         first(one, "CLU025", "5600 on n3", "restart the cluster services on n3", options=["--all"])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_firewalld_with_its_own_service_is_healthy_unless_it_does_not_answer(lab):
     with lab.cluster(full=True, chrony=True, firewall="firewalld") as cluster:
         one = cluster["n1"]
@@ -92,7 +94,7 @@ def test_firewalld_with_its_own_service_is_healthy_unless_it_does_not_answer(lab
         assert ran.code == 3
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_three_differences_are_one_finding_with_the_decisive_one_first(lab):
     with lab.cluster(nodes=3, ssh=True) as cluster:
         one, _, three = cluster.nodes

@@ -7,13 +7,17 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
+from tests.tiers import exhaustive
+
 from . import places
-from .codes import EVERYTHING, only_with_all
 from .fixtures import lab
 from .node import CHECKOUT
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 SAVE = ("show", "facts", "--all", "-o", "/run/facts")
 NEW_KEY = "rm /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key"
@@ -29,7 +33,7 @@ FAULTS = {
 }
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_each_failure_is_named_and_a_full_disk_is_none(lab):
     with lab.cluster(nodes=8, ssh=True, disk=16, token=5000) as cluster:
         first, *broken, full = cluster.nodes
@@ -43,7 +47,7 @@ def test_each_failure_is_named_and_a_full_disk_is_none(lab):
         assert f"{name}: {said}" in saved.err
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_sixteen_nodes(lab):
     with lab.cluster(nodes=16, ssh=True) as cluster:
         wait_for_sshd(cluster.nodes)
@@ -98,8 +102,12 @@ def interrupt(cluster, how, moment):
     assert run.result().code != 4, run.result().err
 
 
-def test_interruptions_leave_nothing_behind(lab):
-    ways = [*["KILL", "INT"] * 4, "KILL", "cut"] * 5 if EVERYTHING else ["KILL", "INT"]
+@pytest.mark.parametrize(
+    "ways",
+    [["KILL", "INT"], exhaustive([*["KILL", "INT"] * 4, "KILL", "cut"] * 5)],
+    ids=["once", "often"],
+)
+def test_interruptions_leave_nothing_behind(lab, ways):
     dice = random.Random(1)
     with lab.cluster(nodes=3, ssh=True, token=5000) as cluster:
         nodes = cluster.nodes

@@ -4,25 +4,24 @@ from __future__ import annotations
 
 import pytest
 
-from tests.extent import every_nth
+from tests.tiers import by_tier
 
 from .cluster import Cluster
-from .codes import named
 from .fixtures import cluster, lab
 from .mending import left_to_humans, mended
 from .repairs import CONFIGURATION, FILES, Mend
 
 __all__ = ["cluster", "lab"]
-USUAL = "token-differs key-readable dead-plugin"
-"""A reload, a change of permissions, and the removal of a file."""
+pytestmark = pytest.mark.lab
 
 
-@pytest.mark.parametrize("mend", named(FILES, USUAL), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", by_tier(FILES), ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
 
-@pytest.mark.parametrize("mend", every_nth(4, CONFIGURATION), ids=lambda m: m.name)
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("mend", CONFIGURATION, ids=lambda m: m.name)
 def test_left_to_humans(cluster: Cluster, mend: Mend) -> None:
     left_to_humans(cluster, mend)
 

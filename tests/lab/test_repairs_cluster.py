@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from tests.tiers import by_tier
+
 from .cluster import Cluster
-from .codes import named, only_with_all
 from .fixtures import cluster, lab
 from .mending import Fixed, mended
 from .polling import until
@@ -13,16 +14,14 @@ from .repairs import Mend
 from .repairs_cluster import LEFTOVERS
 
 __all__ = ["cluster", "lab"]
-USUAL = "banned-among-others closed-to-a-node"
-"""A constraint and a failure. test_no_harm.py repairs attributes."""
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 
 
-@pytest.mark.parametrize("mend", named(LEFTOVERS, USUAL), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", by_tier(LEFTOVERS), ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
 
-@only_with_all
 def test_a_resource_runs_again_once_its_agent_is_executable(lab) -> None:
     with lab.cluster(nodes=1, pacemaker=True, fencing=False) as cluster:
         node = cluster["n1"]

@@ -6,8 +6,9 @@ import time
 
 import pytest
 
+from tests.tiers import by_tier
+
 from .cluster import Cluster
-from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .mending import Fixed, mended
@@ -15,7 +16,7 @@ from .repairs import FULL, HOST, Mend
 from .repairs_network import FULL_FIREWALL
 
 __all__ = ["lab"]
-USUAL = "firewalld rule-not-in-the-file-of-nftables no-time-service stale-unit"
+pytestmark = pytest.mark.lab
 
 
 class TestFull:
@@ -25,12 +26,11 @@ class TestFull:
     def cluster(self, lab: Lab) -> Cluster:
         return lab.shared(full=True, pacemaker=True, chrony=True)
 
-    @pytest.mark.parametrize(
-        "mend", named(FULL + FULL_FIREWALL + HOST, USUAL), ids=lambda m: m.name
-    )
+    @pytest.mark.parametrize("mend", by_tier(FULL + FULL_FIREWALL + HOST), ids=lambda m: m.name)
     def test_mended(self, cluster: Cluster, mend: Mend) -> None:
         mended(cluster, mend)
 
+    @pytest.mark.exhaustive
     def test_a_start_that_failed_is_not_tried_again(self, cluster: Cluster) -> None:
         """Not until its cause is fixed: here corosync's limit of open files is too low."""
         one = cluster.nodes[0]

@@ -7,10 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.extent import only_with_all
-
 from .cluster_files import corosync_conf
-from .codes import EVERYTHING
 from .faults import CONF
 from .fixtures import lab
 from .lab import Lab
@@ -18,6 +15,7 @@ from .mending import left_alone
 from .plan import Plan
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 OPEN = frozenset(("SEC001", "TOT001"))
 """udp and udpu traffic is never encrypted. Changing that is an administrator's decision."""
@@ -44,12 +42,10 @@ UNENCRYPTED = {
     for manager in ("ufw", "nftables", "iptables", "firewalld")
 }
 EVERY = {**CLUSTERS, **UNENCRYPTED}
-USUAL = ("knet", "udp-with-bindnetaddr", "udpu-iptables")
-"""One for each transport. test_faults_firewall.py has healthy clusters with other firewalls."""
 
 
-@pytest.mark.parametrize("name", EVERY if EVERYTHING else USUAL)
-@only_with_all
+@pytest.mark.parametrize("name", EVERY)
+@pytest.mark.exhaustive
 def test_left_alone(lab: Lab, name: str) -> None:
     options, known = EVERY[name]
     with lab.cluster(**options) as cluster:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.extent import only_with_all
+from tests.tiers import by_tier
 
 from .cluster import Cluster
-from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .mending import mended
@@ -15,6 +14,7 @@ from .repairs import Mend
 from .repairs_network import FIREWALL, HOSTS, TRANSPORTS
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture
@@ -23,9 +23,7 @@ def cluster(lab: Lab) -> Cluster:
     return lab.shared(links=2)
 
 
-@pytest.mark.parametrize(
-    "mend", named(FIREWALL + HOSTS, "nft-drops own-name-is-loopback"), ids=lambda m: m.name
-)
+@pytest.mark.parametrize("mend", by_tier(FIREWALL + HOSTS), ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
@@ -34,7 +32,7 @@ def test_afterwards_it_is_sound(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("mend", TRANSPORTS, ids=lambda m: m.name)
 @pytest.mark.parametrize(("transport", "ip"), [("udpu", 6), ("udp", 4), ("udpu", 4), ("knet", 6)])
 def test_transports(lab: Lab, transport: str, ip: int, mend: Mend) -> None:

@@ -13,7 +13,6 @@ from threading import Event
 import pytest
 
 from tests import required
-from tests.extent import only_with_all
 
 from .cluster import Cluster
 from .fixtures import lab
@@ -25,6 +24,7 @@ from .services import PAF, PGSQL, REDIS, Replicated, options
 from .test_playbook import install_hadoctor
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 PLAYBOOK = CHECKOUT / "packaging/ansible/rolling-update.yml"
 REPLICATION = PAF.config.replace("postgresql.conf", "conf.d/replication.conf")
 BREAK_REPLICATION = f"sed -i 's/host=/port=1 host=/' {REPLICATION}"
@@ -80,11 +80,7 @@ def waited(node: Node, *arguments: str) -> tuple[int, list[tuple[str, str | None
     return done.code, [(item["condition"], item["node"]) for item in wait["missing"]]
 
 
-def test_the_manual_shows_the_playbook() -> None:
-    assert f"```yaml\n{PLAYBOOK.read_text()}```" in (CHECKOUT / "docs/maintenance.md").read_text()
-
-
-@only_with_all
+@pytest.mark.exhaustive
 def test_all_nodes_reboot_and_no_write_is_lost(database: Cluster) -> None:
     before = {node.pid for node in database.nodes}
     with writing(database) as confirmed:
@@ -102,7 +98,7 @@ def test_all_nodes_reboot_and_no_write_is_lost(database: Cluster) -> None:
     assert "<fence_event" not in history.out
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_broken_replica_stops_it_before_the_primary(database: Cluster) -> None:
     before = [node.pid for node in database.nodes]
     with writing(database) as confirmed:
@@ -116,7 +112,7 @@ def test_a_broken_replica_stops_it_before_the_primary(database: Cluster) -> None
     assert PAF.read(database, database["n3"]) < set(confirmed) <= PAF.read(database)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_waiting_does_not_trust_an_old_promotion_score(database: Cluster) -> None:
     primary, other, replica = database.nodes
     assert waited(primary, "60", "--all") == waited(other, "60") == (0, [])
@@ -135,7 +131,7 @@ def test_waiting_does_not_trust_an_old_promotion_score(database: Cluster) -> Non
     assert waited(other, "20") == (1, [("replicas", "n3")])
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("service", [PGSQL, REDIS], ids=str)
 def test_waiting_for_a_new_cluster_with_another_agent(lab: Lab, service: Replicated) -> None:
     with lab.cluster(wait=False, **options(service)) as cluster:

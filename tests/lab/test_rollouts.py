@@ -11,7 +11,6 @@ from tests import required
 from tests.disks import disks, sbd, show
 
 from .cluster import Cluster
-from .codes import only_with_all
 from .faults import CONF, KEY
 from .fixtures import lab
 from .lab import Lab
@@ -20,6 +19,7 @@ from .rollouts import rolled_out
 from .test_sbd import SETTINGS
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 PLAN = {"full": True, "pacemaker": True, "ssh": True, "desk": True}
 STATE = f"sha256sum {CONF} {KEY}; ls -A /etc/corosync; cibadmin --query --scope crm_config"
 
@@ -53,7 +53,7 @@ def test_a_reload(cluster: Cluster) -> None:
     assert "no resource moves or stops" in there_and_back(cluster, "reload")
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("kind", "announced"),
     [
@@ -68,14 +68,12 @@ def test_other_shapes(cluster: Cluster, kind: str, announced: str) -> None:
     assert announced in there_and_back(cluster, kind)
 
 
-@only_with_all
 @pytest.mark.parametrize("words", [("rolling", "it did not help"), ("broken",)])
 def test_a_surprise(cluster: Cluster, words: tuple[str, ...]) -> None:
     with unchanged(cluster):
         assert "\nundone: " in rolled_out(cluster, *words).out
 
 
-@only_with_all
 def test_with_sbd(lab: Lab) -> None:
     with disks(1) as (disk,), lab.cluster(**PLAN) as cluster:  # type: ignore[arg-type]  # options of a plan
         required.require(cluster.nodes[0].run("test", "-x", "/usr/sbin/sbd").err or None)

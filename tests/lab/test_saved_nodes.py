@@ -24,7 +24,6 @@ from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import DEFAULTS
 from rules.resources._vip_network import find_vip_fault
-from tests.extent import only_with_all
 
 from .cluster import Cluster
 from .faults import KEY
@@ -35,6 +34,7 @@ from .node import Node
 from .polling import until
 
 __all__ = ["cluster", "lab"]
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 CONF = "/etc/corosync/corosync.conf"
 AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
@@ -196,7 +196,6 @@ def test_a_release_that_a_node_has_not_said(cluster: Cluster) -> None:
         one.sh("attrd_updater -n '#feature-set' -U 3.16.1 -N n2", check=True)
 
 
-@only_with_all
 def test_changed_apart(lab: Lab, tmp_path: Path) -> None:
     """Both halves of a cluster without fencing increase the version in the same way."""
     with lab.cluster(pacemaker=True, fencing=False) as cluster:

@@ -11,7 +11,6 @@ from tests import required
 from tests.disks import disks, sbd, show
 
 from .cluster import Cluster
-from .codes import only_with_all
 from .fixtures import lab
 from .lab import Lab
 from .mending import mended
@@ -20,6 +19,7 @@ from .polling import until
 from .repairs import POWER_KEY, SBD, SBD_DELAY, SBD_DISK
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 SETTINGS = f"SBD_DEVICE={SBD_DISK}\nSBD_WATCHDOG_DEV=/dev/null\nSBD_OPTS=-R\n"
 """No node has a watchdog; sbd can be told to work without one."""
 LIMIT = 20.0
@@ -41,18 +41,18 @@ def cluster(lab: Lab, disk: str) -> Cluster:
     return cluster
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_the_power_key(cluster: Cluster) -> None:
     mended(cluster, POWER_KEY)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_sbd_is_started_with_corosync(cluster: Cluster) -> None:
     required.require(cluster.nodes[0].run("test", "-x", "/usr/sbin/sbd").err or None)
     mended(cluster, SBD)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_sbd_has_time_to_start(cluster: Cluster) -> None:
     mended(cluster, SBD_DELAY)
 

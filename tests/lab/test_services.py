@@ -9,11 +9,10 @@ from typing import Any
 
 import pytest
 
-from tests.extent import further, only_with_all
+from tests.tiers import by_tier
 
 from . import service_faults
 from .cluster import Cluster
-from .codes import named
 from .fixtures import lab
 from .inside import OF_THE_LAB
 from .lab import Lab
@@ -36,12 +35,12 @@ from .services import (
 )
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 CLUSTERS = ((PGSQL,), (PAF,), (REDIS,), (APACHE,), (NGINX, HAPROXY, MARIADB))
 """The last one has most faults. With all services, one cluster needs minutes for a failover."""
 LASTING = tuple(fault for fault in FAULTS if fault.kind not in (Kind.STOPPED, Kind.REPLICATION))
 """test_services_data.py breaks replication."""
 RECOVERED = tuple(fault for fault in FAULTS if fault.kind is Kind.STOPPED)
-USUAL = "nginx-typo haproxy-no-certificate mariadb-port-closed"
 
 
 def cluster_with(lab: Lab, service: Service) -> Cluster:
@@ -85,9 +84,7 @@ def assert_cause_first(found: list[dict[str, Any]], fault: Fault) -> None:
     assert fault.service.resource in texts(found[0])
 
 
-@pytest.mark.parametrize(
-    "services", [CLUSTERS[0], *further(*CLUSTERS[1:])], ids=lambda some: "-".join(map(str, some))
-)
+@pytest.mark.parametrize("services", CLUSTERS, ids=lambda some: "-".join(map(str, some)))
 def test_quiet_before_and_after_a_failover(lab: Lab, services: tuple[Service, ...]) -> None:
     cluster = lab.shared(**options(*services))
     databases = [one for one in services if isinstance(one, Database)]
@@ -103,7 +100,7 @@ def test_quiet_before_and_after_a_failover(lab: Lab, services: tuple[Service, ..
 
 
 # This comes before the other faults: `diagnose` would join it with an incident of a few seconds earlier.
-@pytest.mark.parametrize("fault", named(RECOVERED, "haproxy-stopped"), ids=lambda fault: fault.name)
+@pytest.mark.parametrize("fault", by_tier(RECOVERED), ids=lambda fault: fault.name)
 def test_a_service_that_pacemaker_has_started_again(lab: Lab, fault: Fault) -> None:
     cluster = cluster_with(lab, fault.service)
     with service_faults.present(cluster, fault) as node:
@@ -112,7 +109,7 @@ def test_a_service_that_pacemaker_has_started_again(lab: Lab, fault: Fault) -> N
     assert re.search(rf"'{fault.service.resource}'.*(?:{fault.cause})", said), said
 
 
-@pytest.mark.parametrize("fault", named(LASTING, USUAL), ids=lambda fault: fault.name)
+@pytest.mark.parametrize("fault", by_tier(LASTING), ids=lambda fault: fault.name)
 def test_the_cause_comes_first(lab: Lab, fault: Fault) -> None:
     cluster = cluster_with(lab, fault.service)
     with service_faults.present(cluster, fault) as node:
@@ -148,7 +145,7 @@ def test_a_port_that_is_closed_on_the_standby(lab: Lab) -> None:
     assert "RUN433" in [finding["code"] for finding in report["findings"]]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_drill_measures_the_port_and_says_why_a_start_failed(lab: Lab) -> None:
     cluster = cluster_with(lab, HAPROXY)
     active, standby = HAPROXY.active(cluster), HAPROXY.standby(cluster)
@@ -167,7 +164,7 @@ def test_a_drill_measures_the_port_and_says_why_a_start_failed(lab: Lab) -> None
     assert HAPROXY.certificate in down["why"]
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_typo_that_gets_a_node_fenced(lab: Lab) -> None:
     """PAF cannot even stop an instance with a wrong configuration. The node then stays out of the cluster."""
     with lab.cluster(**options(PAF)) as cluster:
@@ -182,7 +179,7 @@ def test_a_typo_that_gets_a_node_fenced(lab: Lab) -> None:
         assert 'unrecognized configuration parameter "work_men"' in texts(found[:1]), found
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_web_server_that_listens_only_on_loopback(lab: Lab) -> None:
     with lab.cluster(**options(APACHE)) as cluster:
         for node in cluster.nodes:

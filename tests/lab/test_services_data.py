@@ -8,11 +8,10 @@ from collections.abc import Iterator
 import pytest
 
 from hadoctor.report.text import PROGRAM
-from tests.extent import further, only_with_all
+from tests.tiers import by_tier
 
 from . import by_hand, service_faults
 from .cluster import Cluster
-from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
@@ -22,6 +21,7 @@ from .services import LIMIT, PAF, PGSQL, REDIS, Replicated, options, settle
 from .test_services import assert_cause_first, problems_with
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 BROKEN = tuple(fault for fault in FAULTS if fault.kind is Kind.REPLICATION)
 _COMMAND = re.compile(
     rf"(?:\bon (n\d): )?((?:{PROGRAM}|\b(?:pg_\w+|redis-cli|psql|sudo|runuser)(?= -)).*?)"
@@ -44,7 +44,8 @@ def follow_all_advice(cluster: Cluster, database: Replicated, nodes: list[Node])
         ("diagnose", "--all", "--verbose"),
         ("diagnose", "--all", "--fix-cluster", "--dry-run"),
         ("why", database.resource),
-        *further(("diagnose", "--fix", "--dry-run"), ("why", database.resource, "--all")),
+        ("diagnose", "--fix", "--dry-run"),
+        ("why", database.resource, "--all"),
     )
     for node in nodes:
         for question in questions:
@@ -82,13 +83,13 @@ def diverge(cluster: Cluster, fault: Fault) -> tuple[Node, Node]:
     return primary, replica
 
 
-@pytest.mark.parametrize("fault", named(BROKEN, "redis-old-masterauth"), ids=lambda one: one.name)
+@pytest.mark.parametrize("fault", by_tier(BROKEN), ids=lambda one: one.name)
 def test_advice_and_drill_with_a_stale_replica(lab: Lab, fault: Fault) -> None:
     database = fault.service
     assert isinstance(database, Replicated)
     with lab.cluster(**options(database)) as cluster:
         primary, replica = diverge(cluster, fault)
-        follow_all_advice(cluster, database, [*further(primary), replica])
+        follow_all_advice(cluster, database, [primary, replica])
         for node in (primary, replica):
             drill(node, primary)
             settle(cluster)
@@ -97,7 +98,6 @@ def test_advice_and_drill_with_a_stale_replica(lab: Lab, fault: Fault) -> None:
         write(cluster, database, "last")
 
 
-@only_with_all
 def test_advice_after_the_crash_of_the_only_current_copy(lab: Lab) -> None:
     with lab.cluster(**options(PGSQL)) as cluster:
         primary, replica = diverge(cluster, BY_NAME["pgsql-replica-rejected"])
@@ -115,7 +115,7 @@ def test_advice_after_the_crash_of_the_only_current_copy(lab: Lab) -> None:
         assert PGSQL.read(cluster) == {"early", "late"}
 
 
-@only_with_all
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("database", [REDIS, PAF], ids=str)
 def test_a_drill_with_a_current_replica(lab: Lab, database: Replicated) -> None:
     """Refusing every drill would lose no write either."""

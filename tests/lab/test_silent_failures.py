@@ -6,8 +6,9 @@ import re
 
 import pytest
 
+from tests.tiers import by_tier
+
 from . import pasting
-from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .polling import until
@@ -16,11 +17,10 @@ from .silent_resources import RESOURCES
 from .test_faults import Said
 
 __all__ = ["lab"]
-USUAL = "nothing-promoted no-carrier stale-hosts multicast-filtered restart-loop"
-"""A constraint, a cable, a name, the switch, and a resource."""
+pytestmark = pytest.mark.lab
 
 
-@pytest.mark.parametrize("fault", named(KINDS + MORE + RESOURCES, USUAL), ids=lambda one: one.name)
+@pytest.mark.parametrize("fault", by_tier(KINDS + MORE + RESOURCES), ids=lambda one: one.name)
 def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
     def is_named(said: Said) -> bool:
         return said.shown == fault.code and fault.words in said.text.split("\n\n")[1]

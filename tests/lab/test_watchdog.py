@@ -3,11 +3,10 @@
 import pytest
 
 from .cluster_files import cib
-from .codes import only_with_all
 from .procedures.printed import printed
 from .virtual import booted
 
-pytestmark = only_with_all
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 
 SELECT = ("--select", "FEN030,FEN032")
 UNLOAD = "modprobe -r softdog i6300esb"

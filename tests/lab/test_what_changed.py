@@ -6,11 +6,13 @@ import json
 import re
 from functools import partial
 
-from .codes import only_with_all
+import pytest
+
 from .fixtures import lab
 from .polling import until
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.lab
 CONF = "/etc/corosync/corosync.conf"
 SHOP = {
     "/etc/shop/shop.conf": "port=80\npassword=hunter22x\n",
@@ -55,7 +57,7 @@ def rest(node):
     assert until(lambda: node.sh(age).code, lambda code: code == 0) == 0
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_edit_and_a_restart_before_a_node_went_missing(lab):
     with lab.cluster(nodes=3, ssh=True) as cluster:
         one, two, _ = cluster.nodes
@@ -67,7 +69,7 @@ def test_an_edit_and_a_restart_before_a_node_went_missing(lab):
         assert "- crypto_cipher: aes256\n+ crypto_cipher: aes128" in said
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_change_of_the_cib_before_a_resource_failed(lab):
     with lab.cluster(pacemaker=True, fencing=False) as cluster:
         one, two = cluster.nodes
@@ -76,7 +78,7 @@ def test_a_change_of_the_cib_before_a_resource_failed(lab):
         assert "'vip': nic is set to 'nosuch0'" in said
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_a_change_of_the_cib_before_a_resource_stopped(lab):
     with lab.cluster(pacemaker=True, fencing=False) as cluster:
         one, two = cluster.nodes
@@ -89,7 +91,7 @@ def test_a_change_of_the_cib_before_a_resource_stopped(lab):
         assert "not-n1" in said
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_an_edit_before_a_service_failed(lab):
     with lab.cluster(nodes=1, pacemaker=True, full=True, fencing=False, files=SHOP) as cluster:
         (one,) = cluster.nodes
@@ -103,7 +105,7 @@ def test_an_edit_before_a_service_failed(lab):
         assert not re.search("hunter22x|other333y", one.hadoctor("show", "facts").out)
 
 
-@only_with_all
+@pytest.mark.exhaustive
 def test_harmless_changes_on_one_node_and_its_reboot_give_nothing(lab):
     with lab.cluster(nodes=3, ssh=True) as cluster:
         two = cluster["n2"]

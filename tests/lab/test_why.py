@@ -2,8 +2,12 @@
 
 import json
 
+import pytest
+
 from .fixtures import lab  # noqa: F401 a fixture
 from .polling import until
+
+pytestmark = pytest.mark.lab
 
 CONFIGURATION = """
 primitive mail ocf:pacemaker:Dummy params state=/run/why/mail meta target-role=Stopped
@@ -11,6 +15,7 @@ location not-there mail -inf: n2
 """
 
 
+@pytest.mark.exhaustive
 def test_the_printed_commands_start_a_resource(lab):  # noqa: F811 pytest passes fixtures by name
     with lab.cluster(pacemaker=True, ssh=True, fencing=False) as cluster:
         one = cluster.nodes[0]

@@ -17,8 +17,6 @@ from tests.daemon.fixtures import CORPUS, pool
 from tests.daemon.pool import Pool
 from tests.model.test_votes import VERDICTS
 
-pytestmark = pytest.mark.slow
-
 __all__ = ["pool"]
 
 NO_HASH = "crypto_cipher requires crypto_hash with value other than none"
@@ -77,6 +75,7 @@ nodelist {
 """
 
 
+@pytest.mark.real
 def test_daemon_reads_its_key_exactly_when_encryption_is_on(pool: Pool) -> None:
     keys = ("secauth", "crypto_cipher", "crypto_hash")
     cases = list(itertools.product(SECAUTH, CIPHERS, HASHES))

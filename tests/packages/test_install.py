@@ -11,7 +11,6 @@ import pytest
 
 from tests.cli import here
 from tests.cli.test_site_rules import FILE, RULE
-from tests.extent import EVERYTHING
 from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
@@ -47,10 +46,9 @@ def isolated(commands, folder):
 
 
 def older(kind, stage, folder):
-    """A package to upgrade from, with the same scripts, and a module that has since been removed.
-    Only with LAB=all does it have all other files too, which then are compiled twice."""
+    """A package to upgrade from, with the same scripts, and a module that has since been removed."""
     trees = ("lib", "html", "doc")
-    left_out = shutil.ignore_patterns("downloads", *(() if EVERYTHING else trees))
+    left_out = shutil.ignore_patterns("downloads", *trees)
     shutil.copytree(stage, folder, ignore=left_out)
     for tree in trees:
         (folder / tree / "removed").mkdir(parents=True)

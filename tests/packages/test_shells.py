@@ -11,7 +11,6 @@ import pytest
 
 from hadoctor.cli import COMMANDS
 from hadoctor.cli.help import GUIDES
-from tests.extent import only_with_all
 from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
@@ -85,7 +84,6 @@ def test_man_page(share):
             assert words in " ".join(page.split()), name
 
 
-@only_with_all
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_install_completion(shell, tmp_path):
     """A new shell completes the words. tests/cli/test_help.py asks the same without a shell."""

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.extent import further
 from tests.required import require
 from tests.stacks.stack import DEBIAN_13, HOST, Stack
 
@@ -34,7 +33,3 @@ def pcs(request: pytest.FixtureRequest) -> Pcs:
     """Each of the two in turn."""
     opened: Pcs = request.getfixturevalue(f"{request.param}_pcs")
     return opened
-
-
-newer_only_with_all = pytest.mark.parametrize("pcs", ["host", *further("debian13")], indirect=True)
-"""For slow tests of commands that the generated scripts try on both releases."""

@@ -6,7 +6,6 @@ import random
 import re
 import textwrap
 from functools import cache
-from itertools import product
 from pathlib import Path
 
 import pytest
@@ -14,7 +13,7 @@ import pytest
 from hadoctor import check_text
 from hadoctor.collect.inputs.language import recognise
 from hadoctor.util.secrets import mask_secrets
-from tests.extent import every_nth, rounds
+from tests.generated import rounds
 from tests.pcs.printed import findings, model, read, statements
 
 FOLDER = Path(__file__).parents[2] / "fixtures/pcs-config"
@@ -85,8 +84,8 @@ PASTES = {
 }
 
 
-# Every third pair still has each release and each way of pasting.
-@pytest.mark.parametrize(("paste", "release"), every_nth(3, product(PASTES, OUTPUTS)))
+@pytest.mark.parametrize("paste", PASTES)
+@pytest.mark.parametrize("release", OUTPUTS)
 def test_pasting_changes_nothing(release, paste):
     text = PASTES[paste](OUTPUTS[release])
     assert recognise("paste", text.encode()).kind == "pcs-config"
@@ -224,7 +223,7 @@ def test_passwords_are_masked(release, paste):
 def test_damaged_outputs_never_crash():
     chance = random.Random(30)
     rows = [row for text in OUTPUTS.values() for row in text.splitlines()]
-    for number in range(rounds(50, with_all=150)):
+    for number in range(rounds(50)):
         start = chance.randrange(len(rows))
         some = rows[start : start + 40]
         for _ in range(6):

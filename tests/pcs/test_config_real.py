@@ -9,7 +9,6 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.extent import one_of_each
 from tests.pcs.printed import findings, model, read, statements
 
 pytestmark = pytest.mark.real
@@ -91,7 +90,7 @@ def findings_of(name):
     return findings(cibs()[name], "cib.xml")
 
 
-@pytest.mark.parametrize("name", one_of_each(cibs(), lambda name: name.partition("-")[0]))
+@pytest.mark.parametrize("name", cibs())
 def test_same_model_and_findings(pcs, name):
     cib, new = cibs()[name], pcs.release == "0.12"
     printed = pcs.config(cib)

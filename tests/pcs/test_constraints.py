@@ -7,7 +7,7 @@ import pytest
 from hadoctor import check
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
-from tests.extent import rounds
+from tests.generated import rounds
 
 from .constraint_commands import script
 
@@ -122,7 +122,7 @@ def test_damaged_commands_never_crash():
     random = Random(0)
     lines = [line.split() for line in script(0)]
     words = [word for line in lines for word in line] + ["''", "=", "%", "'('", "ä", "' '", "-f"]
-    for _ in range(rounds(15, with_all=60)):
+    for _ in range(rounds(15)):
         damaged = [list(line) for line in lines]
         for line in random.sample(damaged, 35):
             start = random.randrange(1, len(line) + 1)

@@ -41,6 +41,7 @@ def test_the_real_pcs_gives_the_cib_back(pcs):
     assert min(at.line for at, _ in script.notes) > PLAIN.count("\n")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("release", "expected"),
     [
@@ -58,6 +59,7 @@ def test_promotable_clones_of_each_release(release, expected):
     assert expected[1] in ticket
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["--force", "-f/etc/passwd", "a=b", "a b", "$(true)"])
 def test_a_name_never_becomes_an_option(name):
     pair = f'<meta_attributes id="m"><nvpair id="p" name="-{name}" value="1"/></meta_attributes>'

@@ -14,7 +14,6 @@ from hadoctor.generate.convert import configurations, convert
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
-from tests.extent import every_nth
 
 ROOT = Path(__file__).parents[2]
 RULES = select_rules()
@@ -99,7 +98,7 @@ def findings(texts, kind, targets):
 
 def test_the_findings_are_the_same():
     differing = {}
-    for title in dict.fromkeys((*every_nth(3, clusters()), *ABOUT_THE_NOTATION)):
+    for title in dict.fromkeys((*clusters(), *ABOUT_THE_NOTATION)):
         texts, targets = clusters()[title]
         pcs, *others = (findings(texts, kind, targets) for kind in reversed(texts))
         lost = {key for one in others for key in one - pcs} - NOT_FOR_PCS.keys()

@@ -58,6 +58,7 @@ def test_what_is_no_password_stays():
     assert mask_secrets(b"pcs stonith create f x passwd=a --group g").endswith(b"=* --group g")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("form", FORMATS)
 def test_no_format_shows_a_password(cli, files, form):
     result = cli(f"check {files} --format {form}" + " --full" * (form == "human"))

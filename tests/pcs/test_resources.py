@@ -8,7 +8,7 @@ import hadoctor
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
-from tests.extent import rounds
+from tests.generated import rounds
 
 from .resource_commands import Script
 
@@ -175,7 +175,7 @@ def test_rules_blame_only_the_operations_that_are_written(agent, codes):
     assert [one.code for one in report.findings if one.code.startswith("OPS")] == codes
 
 
-@pytest.mark.parametrize("seed", range(rounds(10, with_all=40)))
+@pytest.mark.parametrize("seed", range(rounds(10)))
 def test_damaged_commands_leave_a_sound_tree(seed):
     chance = random.Random(seed)
     commands = [line.split()[1:] for line in Script(seed, "0.12").commands(60)]

@@ -10,7 +10,6 @@ from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 
-from .fixtures import newer_only_with_all
 from .oracle import difference
 from .resource_commands import Script
 
@@ -44,7 +43,6 @@ def test_generated_commands(pcs, seed):
     assert len(assert_same(pcs, ran)) >= 12, ran.errors
 
 
-@newer_only_with_all
 def test_what_goes_with_a_resource(pcs):
     ran = pcs.run(
         [

@@ -8,7 +8,6 @@ from hadoctor.collect.inputs import embedded
 from hadoctor.source import Source
 from hadoctor.syntax.pcs import parse_commands
 
-from .fixtures import newer_only_with_all
 from .test_resources_against_pcs import assert_same
 
 pytestmark = pytest.mark.real
@@ -33,7 +32,6 @@ def forced(words):
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-@newer_only_with_all
 def test_the_same_cib(pcs, path):
     """Some have mistakes, or agents that are not installed: pcs must accept the rest."""
     given = list(map(forced, arguments(path)))

@@ -12,7 +12,7 @@ from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.tree import Pair
-from tests.extent import rounds
+from tests.generated import rounds
 
 TOTEM = "token=5000", "consensus=7000", "join=60", "max_messages=20", "token_coefficient=0"
 QUORUM = "auto_tie_breaker=1", "last_man_standing=1", "wait_for_all=0"
@@ -82,7 +82,7 @@ def generated(rng):
 
 @pytest.mark.real
 def test_the_real_pcs_writes_the_same(pcs):
-    for seed in range(rounds(4, with_all=12)):
+    for seed in range(rounds(4)):
         commands = list(generated(random.Random(seed)))
         ran = pcs.run(f"{command} --corosync_conf corosync.conf" for command in commands)
         assert ran.accepted, ran.errors
@@ -205,7 +205,7 @@ def test_any_words_can_be_read():
         "a b a,b , '' = addr= addr=[ transport knet udp link linknumber=9 linknumber= model".split()
     )
     words += "net 1 options totem heuristics a=\udcff x={ --name --addr0 --transport".split()
-    for _ in range(rounds(100, with_all=300)):
+    for _ in range(rounds(100)):
         lines = (
             " ".join([rng.choice(names), *rng.choices(words, k=rng.randrange(7))]) for _ in "abc"
         )

@@ -10,7 +10,6 @@ from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.rollout.actions import violations
 from hadoctor.report.text import PROGRAM
 from tests.commands.renamed import check_names, commands_in
-from tests.extent import EVERYTHING
 
 _SEEN = set()
 
@@ -19,7 +18,7 @@ def check_plan(made, report, facts, world, targets):
     for procedure in made.procedures:
         assert [why for one in procedure.rollouts for why in violations(one)] == []
         shape = (procedure.title, len(procedure.lines))
-        if _is_new(shape) and (EVERYTHING or _is_new(_outline(procedure))):
+        if _is_new(shape) and _is_new(_outline(procedure)):
             codes = {one.code for one in procedure.cures}
             found = tuple(one for one in report.findings if one.code in codes)
             _check(report._replace(findings=found), facts, world, targets)

@@ -18,12 +18,12 @@ from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.executor import TIMER_MODULE, recover, undo
 from hadoctor.repair.journal import EntryState, Journal
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
-from tests.extent import rounds
+from tests.generated import rounds
 
 from .conftest import CONF, GROUP, USER
 from .tree import Seen, seen
 
-MOMENTS = rounds(60, with_all=200)
+MOMENTS = rounds(60)
 
 TIMER = standalone_script(TIMER_MODULE)
 
@@ -55,6 +55,7 @@ def test_what_does_not_help_is_taken_back(journal: Journal, files: Path, repair:
     assert seen(files) == before
 
 
+@pytest.mark.real
 def test_a_step_that_fails_takes_the_others_back(journal: Journal, files: Path) -> None:
     before = seen(files)
     steps = (
@@ -90,6 +91,7 @@ def test_what_cannot_be_changed_is_not_stuck(
     assert "read-only" in done.why
 
 
+@pytest.mark.real
 def test_a_text_that_the_program_refuses_is_not_put_in_place(journal: Journal, files: Path) -> None:
     before = seen(files)
     step = WriteFile(
@@ -226,7 +228,7 @@ def _states(before: Seen, after: Seen, now: Seen) -> bool:
     return set(plain) <= set(old | new)
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_killed_at_any_moment(journal: Journal, files: Path, repair: Repair) -> None:
     """Each file is old or new, never partly written, and the next run restores everything."""
     before = seen(files)
@@ -257,11 +259,11 @@ def test_killed_at_any_moment(journal: Journal, files: Path, repair: Repair) -> 
     assert EntryState.UNDONE in ends
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_killed_while_it_is_taken_back(journal: Journal, files: Path, repair: Repair) -> None:
     before = seen(files)
     draw = random.Random(8)
-    for _ in range(rounds(15, with_all=40)):
+    for _ in range(rounds(15)):
         done = apply(journal, repair, fine)
         entry = done.entry
         assert entry is not None
@@ -306,6 +308,7 @@ def test_a_fault_of_ours_takes_it_back_too(journal: Journal, files: Path, repair
     assert [entry.state for entry in journal.entries()] == [EntryState.UNDONE]
 
 
+@pytest.mark.real
 def test_the_timer_takes_back_what_nobody_confirms(
     journal: Journal, files: Path, repair: Repair
 ) -> None:
@@ -322,6 +325,7 @@ def test_the_timer_takes_back_what_nobody_confirms(
     assert seen(files) == before
 
 
+@pytest.mark.real
 def test_a_watched_repair_does_not_outlive_its_process(
     journal: Journal, files: Path, repair: Repair
 ) -> None:
@@ -343,6 +347,7 @@ def test_a_watched_repair_does_not_outlive_its_process(
     assert seen(files) == before
 
 
+@pytest.mark.real
 def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) -> None:
     done = apply(journal, repair._replace(cuts_off=True), fine, TIMER, 1)
     after = seen(files)
@@ -351,6 +356,7 @@ def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) 
     assert seen(files) == after
 
 
+@pytest.mark.real
 def test_no_answer_takes_it_back(journal: Journal, files: Path, repair: Repair) -> None:
     before = seen(files)
     done = apply(journal, repair._replace(cuts_off=True), lambda: "nobody confirmed it", TIMER)

@@ -20,6 +20,8 @@ from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences
 from tests.repair.planning import CONF, FOLDER, IDLE, settled
 
+pytestmark = pytest.mark.real
+
 SLES_16 = parse_targets(["sles16"])
 PAIR = '<nvpair id="vip-m" name="cidr_netmask" value="24"/>'
 

@@ -91,6 +91,7 @@ CHANGES = [(shell, one) for shell in Shell for one in BY_NAME] + [
 CHANGES.remove((Shell.CRM, (STANDBY, "")))  # It needs a running cluster; the lab types it.
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("shell", "change"), CHANGES)
 def test_a_change_and_its_undo(typed, shell, change):
     after = CIB.replace(*change)
@@ -101,11 +102,13 @@ def test_a_change_and_its_undo(typed, shell, change):
     assert typed(*shell_commands(patch.undo, after.encode(), Shell.NONE)) == settings(CIB)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("shell", Shell)
 def test_the_editor(typed, shell):
     assert typed(shell.edit) == settings(CIB.replace("61s", "62s"))
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("shell", Shell)
 def test_clear(typed, shell):
     assert typed(shell.clear_move("a")) == settings(CIB.replace(BAN, ""))

@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor.repair.cib_patch import patch_steps
 from hadoctor.repair.step import Argv, Run
-from tests.extent import rounds
+from tests.generated import rounds
 from tests.required import require
 
 CIB = """\
@@ -117,6 +117,7 @@ def there_and_back(path: Path, before: str, after: str) -> None:
     assert file.run(run.done) != 0
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "gone",
     [
@@ -134,6 +135,7 @@ def test_taken_out_and_put_back_in_its_place(tmp_path: Path, gone: tuple[str, ..
     there_and_back(tmp_path / "cib.xml", CIB, without(CIB, *gone))
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -150,7 +152,7 @@ def test_changed_and_changed_back(tmp_path: Path, old: str, new: str) -> None:
     there_and_back(tmp_path / "cib.xml", CIB, CIB.replace(old, new))
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_any_part_can_be_taken_out(tmp_path: Path) -> None:
     identities = [
         identity
@@ -158,11 +160,12 @@ def test_any_part_can_be_taken_out(tmp_path: Path) -> None:
         if (identity := one.get("id")) and one.tag in ("nvpair", "rsc_location")
     ]
     dice = random.Random(7)
-    for number in range(rounds(4, with_all=12)):
+    for number in range(rounds(4)):
         gone = dice.sample(identities, dice.randint(1, 5))
         there_and_back(tmp_path / f"{number}.xml", CIB, without(CIB, *gone))
 
 
+@pytest.mark.real
 def test_what_somebody_else_has_added_stays(tmp_path: Path) -> None:
     file, run = File(tmp_path / "cib.xml", CIB), patch(CIB, without(CIB, "l1", "cli-ban-z-on-b"))
     assert file.run(run.do) == 0
@@ -173,6 +176,7 @@ def test_what_somebody_else_has_added_stays(tmp_path: Path) -> None:
     assert named == ["l1", "l2", "cli-ban-z-on-b", "l3", "new"]
 
 
+@pytest.mark.real
 def test_once_put_back_it_is_not_put_back_again(tmp_path: Path) -> None:
     file, run = File(tmp_path / "cib.xml", CIB), patch(CIB, without(CIB, "l1"))
     assert file.run(run.undo) != 0

@@ -68,6 +68,7 @@ def test_one_that_was_given_up() -> None:
     )
 
 
+@pytest.mark.real
 def test_one_that_refuses_its_file_is_not_started() -> None:
     why = "Invalid directive at line 6 in file /etc/chrony/chrony.conf"
     refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, refuses=why)
@@ -148,6 +149,7 @@ def test_no_jumps() -> None:
     )
 
 
+@pytest.mark.real
 def test_a_machine_that_sleeps_may_jump() -> None:
     where = world({"/etc/chrony/chrony.conf": TEXT})
     assert planned(where, steps(virtual=True)).repairs == ()

@@ -51,11 +51,13 @@ def with_change(procedure: Procedure, text: str) -> Counter[str]:
     return +words
 
 
+@pytest.mark.real
 def test_nothing_for_a_sound_file() -> None:
     made = planned()
     assert (repairs(made), procedures(made)) == ([], [])
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("right", "wrong", "code"),
     [
@@ -89,6 +91,7 @@ def test_what_runs_tells_what_the_file_should_say(right: str, wrong: str, code: 
     assert with_change(procedure, spoiled) == Counter(original.split())
 
 
+@pytest.mark.real
 def test_encryption_begins_with_a_key() -> None:
     """Without a key, no node would accept the new file."""
     plain = CONF_TEXT.replace(
@@ -107,6 +110,7 @@ def test_encryption_begins_with_a_key() -> None:
     assert "corosync-keygen" not in "".join(commands[1:])
 
 
+@pytest.mark.real
 def test_what_is_broken_comes_alone() -> None:
     """Encryption and a newer transport can wait until all nodes are members."""
     old = CONF_TEXT.replace(
@@ -118,6 +122,7 @@ def test_what_is_broken_comes_alone() -> None:
     assert [{cure.code for cure in one.cures} for one in found.procedures] == [{"RUN029"}]
 
 
+@pytest.mark.real
 def test_what_does_not_run_is_not_written() -> None:
     """A fix with a value other than the running one would change the cluster at its next start."""
     made = planned(conf=lambda text: text.replace("token: 5000", "token: 7s"))
@@ -127,6 +132,7 @@ def test_what_does_not_run_is_not_written() -> None:
     assert "  +    token: 7000" in procedure.lines
 
 
+@pytest.mark.real
 def test_a_comment_behind_a_value_goes_before_it() -> None:
     made = planned(conf=lambda text: text.replace("token: 5000", "token: 5000 # ms"))
     assert repairs(made) == []
@@ -134,6 +140,7 @@ def test_a_comment_behind_a_value_goes_before_it() -> None:
     assert lines.index("  +    # ms") + 1 == lines.index("  +    token: 5000")
 
 
+@pytest.mark.real
 def test_where_corosync_does_not_run_it_cannot_tell() -> None:
     made = planned("killed", conf=lambda text: text.replace("token: 5000", "token: 5s"))
     assert [one for one in repairs(made) if any(c.code == "COR006" for c in one.cures)] == []
@@ -160,6 +167,7 @@ def test_a_missing_brace_is_shown_as_a_proposal() -> None:
     assert "for node in beta; do" in commands[0]
 
 
+@pytest.mark.real
 def test_a_key_that_nobody_has_is_created_with_the_transport_that_needs_it() -> None:
     """udpu cannot encrypt, so the missing key is not the reason why corosync is down."""
     crypto = "version: 2\n    transport: udpu\n    crypto_cipher: aes256\n    crypto_hash: sha256"
@@ -177,6 +185,7 @@ def test_a_key_that_nobody_has_is_created_with_the_transport_that_needs_it() -> 
     assert text.index("corosync-keygen") < text.rindex("transport: knet")
 
 
+@pytest.mark.real
 def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
     broken = CONF_TEXT.replace("nodeid: 2", "nodeid: 1")
     found = of_facts(
@@ -191,6 +200,7 @@ def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
     assert "scp $f root@$node:$f" in procedure.lines[-1]
 
 
+@pytest.mark.real
 def test_what_cannot_be_mended_comes_from_another_node() -> None:
     made = planned(conf=lambda text: text.replace("        name: n2\n", ""))
     assert repairs(made) == []
@@ -199,6 +209,7 @@ def test_what_cannot_be_mended_comes_from_another_node() -> None:
     assert "for node in n2 n3; do" in procedure.lines[2]
 
 
+@pytest.mark.real
 def test_timers_are_read_again() -> None:
     made = planned(conf=lambda text: text.replace("5000", "6000"), commands=SOUND)
     (repair,) = repairs(made)
@@ -206,6 +217,7 @@ def test_timers_are_read_again() -> None:
     assert repair.disruption is Disruption.RELOAD
 
 
+@pytest.mark.real
 def test_a_mistake_is_not_brought_into_force() -> None:
     off = "to_logfile: no\n    to_stderr: no"
     made = planned(conf=lambda text: text.replace("to_logfile: yes", off), commands=SOUND)
@@ -213,12 +225,14 @@ def test_a_mistake_is_not_brought_into_force() -> None:
     assert any("First see COR043." in one.lines for one in procedures(made))
 
 
+@pytest.mark.real
 def test_not_where_the_daemon_refuses_the_file() -> None:
     refuses = {TEST: (8, "", "error")}
     made = planned(conf=lambda text: text.replace("5000", "6000"), commands=refuses)
     assert repairs(made) == []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -235,6 +249,7 @@ def test_what_another_node_must_have_too_is_not_read_again(old: str, new: str) -
     assert any("corosync-cfgtool -R" in line or line == f"change {CONF}:" for line in lines)
 
 
+@pytest.mark.real
 def test_a_reload_is_not_advised_for_a_new_address_as_corosync_rejects_it() -> None:
     made = planned(conf=lambda text: text.replace("10.0.1.3", "10.0.1.33"), commands=SOUND)
     assert [one for one in repairs(made) if any(isinstance(s, Run) for s in one.steps)] == []
@@ -243,6 +258,7 @@ def test_a_reload_is_not_advised_for_a_new_address_as_corosync_rejects_it() -> N
     assert "corosync-cfgtool -R" not in text
 
 
+@pytest.mark.real
 def test_what_needs_a_stop_of_all_is_told_in_order() -> None:
     made = planned(conf=lambda text: text.replace("nodeid: 3", "nodeid: 4"))
     assert repairs(made) == []

@@ -13,6 +13,8 @@ from tests.scheduler.verdict import available
 from .planned import planned
 from .planning import settled
 
+pytestmark = pytest.mark.real
+
 CIB = (
     '<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0">'
     '<configuration><crm_config><cluster_property_set id="p">'

@@ -47,6 +47,7 @@ REMOTE = b"""<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="
 """
 
 
+@pytest.mark.real
 def test_the_key_of_remote_nodes() -> None:
     path = "/etc/pacemaker/authkey"
     state = FileState(path, "file", 0o400, "root", "root", 4096)

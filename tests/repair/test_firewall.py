@@ -148,6 +148,7 @@ class TestFirewalld:
         assert step.do == ("firewall-cmd", "--permanent", "--zone=dmz", "--add-port=5405/udp")
         assert step.done[-1] == "--query-port=5405/udp"
 
+    @pytest.mark.real
     def test_what_is_permanent_alone_is_a_question(self) -> None:
         service = (Zone("dmz", services=("high-availability",)),)
         found = planned(
@@ -261,6 +262,7 @@ def test_narrower_keeps_the_other_ports_of_the_service() -> None:
     assert command.rindex(let_in) < command.index(away)
 
 
+@pytest.mark.real
 def test_two_managers_are_a_procedure() -> None:
     units = FirewallUnits(tuple(FirewallUnit(n, True, True) for n in ("ufw", "firewalld")))
     found = planned(NOTHING, units)

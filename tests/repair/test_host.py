@@ -95,6 +95,7 @@ def test_the_journal_is_kept() -> None:
     assert planned(NOTHING, LogStorage("volatile", other=("rsyslogd",))).repairs == ()
 
 
+@pytest.mark.real
 def test_a_full_disk_is_for_a_human() -> None:
     rooms = (Room("/var/lib/corosync", 10**9, 0, mount="/var"),)
     found = planned(NOTHING, Storage((*rooms, rooms[0]._replace(path="/var/log"))))
@@ -102,6 +103,7 @@ def test_a_full_disk_is_for_a_human() -> None:
     assert [one.title for one in found.procedures] == ["free disk space on /var"]
 
 
+@pytest.mark.real
 def test_upgrades() -> None:
     apt = Upgrades("unattended-upgrades", "t", "o", "l", (), ("corosync", "pacemaker"))
     (step,) = only(planned(NOTHING, apt)).steps

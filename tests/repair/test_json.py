@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from hadoctor.report.repairs import plan_object
 
 from .planning import planned
 
 
+@pytest.mark.real
 def test_a_plan_is_json() -> None:
     plan = json.loads(json.dumps(plan_object(planned())))
     assert plan["protocols"]

@@ -14,6 +14,8 @@ from tests.scheduler.verdict import available
 
 from .planning import planned
 
+pytestmark = pytest.mark.real
+
 HERE = "<constraints/>"
 STICK = (
     '<rsc_defaults><meta_attributes id="d"><nvpair id="d-s" name="resource-stickiness" value="100"/>'

@@ -35,10 +35,12 @@ def told(found: Plan) -> bool:
     return any(COMPARE in one.lines for one in found.procedures)
 
 
+@pytest.mark.real
 def test_the_nodes_are_compared() -> None:
     assert told(planned(world(), GONE, conf=CONF))
 
 
+@pytest.mark.real
 def test_packets_are_captured_on_the_port_of_their_link() -> None:
     conf = re.sub(r"ring0_addr: 10.0.0.(\d)", r"\g<0>\nring1_addr: 10.0.1.\1", CONF)
     running = RunningMap({**GONE.keys, "nodelist.node.1.ring1_addr": "10.0.1.2"})
@@ -47,6 +49,7 @@ def test_packets_are_captured_on_the_port_of_their_link() -> None:
     assert "host 10.0.1.2 and udp port 5406" in str(found.procedures)
 
 
+@pytest.mark.real
 def test_nobody_is_missing() -> None:
     """Without quorum because more votes are expected than exist: no node is called missing or down."""
     running = RunningMap({**GONE.keys, "runtime.members.2.status": "joined"})
@@ -61,6 +64,7 @@ def test_not_where_the_cause_is_known() -> None:
     assert not told(planned(world(), GONE, conf=CONF.replace("nodeid: 2", "nodeid: 1")))
 
 
+@pytest.mark.real
 def test_a_node_whose_address_is_in_doubt_may_be_alive() -> None:
     """The hosts file has another one, which may answer."""
     lost = QuorumState(False, nodeid=1, expected=2, total=1, quorum=2, voters=(Voter(1, 1),))
@@ -73,6 +77,7 @@ def test_a_node_whose_address_is_in_doubt_may_be_alive() -> None:
         assert ("switched off" in str(found.procedures)) is off
 
 
+@pytest.mark.real
 def test_packets_that_arrive_need_no_test_of_the_network() -> None:
     """The key or the crypto settings differ."""
     line = "rx: Unable to decrypt packet from 10.0.0.2:5405 (size 80)!"

@@ -33,6 +33,7 @@ def changed(**new: Any) -> str:
     return json.dumps([{**interface, **new}])
 
 
+@pytest.mark.real
 def test_an_interface_that_is_down() -> None:
     assert "$ ip link set dev eth1 up" in protocol(addresses=changed(flags=[])).lines
 
@@ -42,11 +43,13 @@ def test_an_address_that_is_elsewhere() -> None:
     assert found.title.startswith("make the addresses of this host and /etc/corosync/corosync.conf")
 
 
+@pytest.mark.real
 def test_a_leased_address() -> None:
     lines = protocol(addresses=changed(address={"dynamic": True})).lines
     assert any("ipv4.addresses 10.0.0.1/24" in line for line in lines)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("route", "line"),
     [

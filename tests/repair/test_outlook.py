@@ -1,5 +1,7 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
+import pytest
+
 from hadoctor.repair.cib_patch import predict_cib
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import settle
@@ -8,6 +10,8 @@ from hadoctor.scheduler.status import with_standby
 from tests.repair.drill.test_preview import STAY, cluster
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED
+
+pytestmark = pytest.mark.real
 
 
 def settled(text):

@@ -61,6 +61,7 @@ def commands(procedure: Procedure) -> list[str]:
     return [line[2:] for line in procedure.lines if line.startswith("$ ")]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", RECORDED)
 def test_commands_can_be_typed(name: str) -> None:
     for procedure in planned(name).procedures:
@@ -71,6 +72,7 @@ def test_commands_can_be_typed(name: str) -> None:
             assert subprocess.run(["bash", "-n", "-c", command]).returncode == 0
 
 
+@pytest.mark.real
 def test_a_partition_with_a_cause_on_this_node() -> None:
     """This node's interfaces are down; nothing is claimed about the other nodes, which are up."""
     titles = [p.title for p in planned("partition").procedures]
@@ -78,6 +80,7 @@ def test_a_partition_with_a_cause_on_this_node() -> None:
     assert not [title for title in titles if "missing" in title]
 
 
+@pytest.mark.real
 def test_a_fault_of_the_host_is_not_one_of_the_file() -> None:
     """An interface is down; corosync.conf is right."""
     made = planned("trouble")
@@ -85,6 +88,7 @@ def test_a_fault_of_the_host_is_not_one_of_the_file() -> None:
     assert not [one for one in made.procedures if one.title.startswith("correct")]
 
 
+@pytest.mark.real
 def test_after_a_power_cut_all_others_are_waited_for() -> None:
     (procedure,) = [p for p in planned("waiting").procedures if "missing" in p.title]
     last = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
@@ -92,6 +96,7 @@ def test_after_a_power_cut_all_others_are_waited_for() -> None:
     assert all("--confirm" not in line for line in procedure.lines[:last])
 
 
+@pytest.mark.real
 def test_a_node_that_corosync_does_not_know_is_forgotten_by_hand() -> None:
     made = planned(
         cib=lambda cib: cib.replace("</nodes>", '<node id="9" uname="old one"/></nodes>')
@@ -108,6 +113,7 @@ def test_names_are_no_commands(needs: Requires) -> None:
             assert "$(reboot)" not in line.replace("'$(reboot)'", "")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("maker", [corosync_conf.get_key, corosync_conf.replace_weak_key])
 def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
@@ -179,6 +185,7 @@ def test_a_primary_needs_a_successor_before_each_standby() -> None:
     )
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("members", "said"), [(1, "a node is missing"), (2, "timed out waiting for all nodes")]
 )

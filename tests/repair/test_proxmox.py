@@ -14,6 +14,8 @@ from .planned import planned
 from .test_conf import CONF as PATH
 from .test_conf import RUNNING
 
+pytestmark = pytest.mark.real
+
 PROXMOX = ClusterFiles((FileState(SHARED, "file", 0o640, "root", "www-data"),))
 QUORUM = "quorum {\n    provider: corosync_votequorum\n}\n"
 

@@ -12,6 +12,8 @@ import pytest
 
 from .machine import HADOCTOR, JOURNAL, run
 
+pytestmark = pytest.mark.real
+
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "journal"
 KEY = "/etc/corosync/authkey"
 DEFAULTS = "/etc/default/corosync"

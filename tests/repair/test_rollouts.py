@@ -142,6 +142,7 @@ def sbd_rollouts(code: str, settings: bytes, *facts, conf: str = CONF, running=T
     return procedure.rollouts
 
 
+@pytest.mark.real
 def test_who_waits_for_the_watchdog_gets_more_time_first() -> None:
     settings = b"SBD_WATCHDOG_TIMEOUT=5\nSBD_DELAY_START=yes\n"
     (rollout,) = sbd_rollouts("FEN021", settings, conf=CONF + DEVICE, stonith_watchdog_timeout=10)
@@ -156,6 +157,7 @@ def test_who_waits_for_the_watchdog_gets_more_time_first() -> None:
     assert kinds(rollout).endswith("Install" + " OnStandby WhileStopped" * 2)
 
 
+@pytest.mark.real
 def test_a_timeout_that_stops_pacemaker_is_raised_in_the_stored_cib() -> None:
     settings = b"SBD_WATCHDOG_TIMEOUT=15\n"
     (rollout,) = sbd_rollouts("FEN006", settings, running=False, stonith_watchdog_timeout=10)
@@ -193,6 +195,7 @@ def sbd_device_procedures(disk: SbdDisk, parameter: str, action: str = "reboot")
     ).procedures
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("parameter", "action", "raised"),
     [
@@ -218,6 +221,7 @@ def test_no_property_cures_the_timeout_of_a_device(parameter: str, cured: bool) 
     assert any(cure.code == "FEN017" for made in procedures for cure in made.cures) == cured
 
 
+@pytest.mark.real
 def test_headers_are_rewritten_while_all_nodes_are_stopped() -> None:
     (rollout,) = sbd_rollouts("FEN029", b"SBD_DEVICE=/dev/a\n", SbdDisks((DISK,)))
     assert kinds(rollout) == "Require Expect WhileStopped Execute"
@@ -226,6 +230,7 @@ def test_headers_are_rewritten_while_all_nodes_are_stopped() -> None:
     assert (create.do[-2], create.undo[-2]) == ("30", "20")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "disk",
     [
@@ -248,6 +253,7 @@ def test_the_shorter_watchdog_timeout_is_raised() -> None:
     assert file.path == SBD
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("old", "new", "content"),
     [
@@ -263,6 +269,7 @@ def test_a_file_that_is_not_in_effect(old, new, content) -> None:
     assert isinstance(file.content, content)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("other", "need"), [("joined", Need.MEMBERS), ("left", Need.OUTSIDE)])
 def test_a_node_with_a_dead_address_may_be_a_member_through_another_link(other, need) -> None:
     keys = {"runtime.members.1.ip": "r(0) ip(127.0.1.1)", "runtime.members.2.status": other}

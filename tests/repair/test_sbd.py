@@ -74,6 +74,7 @@ def test_sbd_gets_the_time_that_its_delay_needs() -> None:
     assert repair.steps == and_reload(RELOAD, MakeFolder(folder), write)
 
 
+@pytest.mark.real
 def test_headers_are_made_by_a_human() -> None:
     """This erases the disks, so all nodes have to be stopped."""
     other = DISK._replace(path="/dev/b", watchdog=20, msgwait=40)
@@ -103,6 +104,7 @@ def test_softdog() -> None:
     assert only(planned(there, ON, SOFT, Softdog(True), cib=BY_SBD, sbd=SETTINGS)).steps == (write,)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "softdog",
     [Softdog(), Softdog(True, "/etc/modules"), Softdog(True, "", "/lib/modprobe.d/blacklist.conf")],
@@ -142,6 +144,7 @@ def test_what_the_file_says_and_nobody_has_read() -> None:
     assert commands(repair) == [AGAIN]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["zz.conf", "99-hadoctor.conf"])
 def test_a_file_that_is_read_later(name: str) -> None:
     origin = f"{FOLDER}/{name}"
@@ -151,6 +154,7 @@ def test_a_file_that_is_read_later(name: str) -> None:
     assert any(origin in one.why for one in found.procedures)
 
 
+@pytest.mark.real
 def test_pacemaker_without_sbd_is_brought_back_by_its_stored_configuration() -> None:
     cib = (
         b'<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1"><configuration><crm_config>'

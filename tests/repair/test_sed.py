@@ -18,6 +18,7 @@ LINES = st.lists(
 )
 
 
+@pytest.mark.real
 @settings(max_examples=100, deadline=None)
 @given(LINES, LINES)
 def test_the_command_makes_the_change(

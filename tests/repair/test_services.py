@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.facts.node.network import LinkSetup, NetworkSetup
 from hadoctor.facts.node.services import Service, Services, UnitFiles
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, enable
@@ -46,6 +48,7 @@ def test_settings_of_a_drop_in_become_comments() -> None:
     assert repair.steps == and_reload(RELOAD, WriteFile(DROP_IN, TEXT.encode(), text))
 
 
+@pytest.mark.real
 def test_a_unit_of_the_administrator_is_left() -> None:
     own = OVERRIDDEN._replace(path="/etc/systemd/system/pacemaker.service", drop_ins=())
     found = planned(NOTHING, Services((own,)))
@@ -95,6 +98,7 @@ def test_a_service_that_waits() -> None:
         assert len(found.procedures) == (state == "masked")
 
 
+@pytest.mark.real
 def test_an_interface_is_for_a_human() -> None:
     link = LinkSetup(
         "ens4", "ifupdown", True, False, "/etc/network/interfaces", "allow-hotplug ens4"

@@ -9,6 +9,8 @@ import pytest
 
 from .machine import HADOCTOR, run
 
+pytestmark = pytest.mark.real
+
 UNITS = "/etc/systemd/system"
 BOOT = "WantedBy=multi-user.target"
 APPLY = """\

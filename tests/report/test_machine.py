@@ -14,7 +14,7 @@ from hadoctor.report import FORMATS, human, renderer
 from tests.daemon.fixtures import CORPUS
 from tests.examples import check
 
-FILES = sorted(CORPUS.glob("*.conf"))[::7]
+FILES = sorted(CORPUS.glob("*.conf"))
 
 
 def rendered(name: str, report: Report) -> str:

@@ -56,6 +56,7 @@ def _read(terminal: int) -> Iterator[bytes]:
         yield data
 
 
+@pytest.mark.real
 def test_a_terminal_gets_colours_links_and_whole_words() -> None:
     sent = on_a_terminal(FIXTURES / "readme", "corosync.conf")
     assert "\x1b[1;31m" in sent

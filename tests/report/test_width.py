@@ -16,7 +16,6 @@ from hadoctor.report.board import BoardInfo, document
 from hadoctor.report.terminal import PAGE_WIDTH, wrapped, write_terminal
 from hadoctor.report.text import HANG, width
 from tests.diagnosis.recorded import FOLDER, diagnosed, recorded, with_causes
-from tests.extent import every_nth
 from tests.rules.cases import examples
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -66,6 +65,7 @@ def test_a_command_stays_on_one_line(form, command):
         assert max(map(len, shown)) <= 50
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("columns", range(40, 90, 7))
 def test_the_shell_reads_a_long_command_as_it_was(columns):
     names = ["two  blanks", "a; b: c, (d)", "it's", "tab\t x", *(f"node-{n}" for n in range(12))]
@@ -85,13 +85,12 @@ def of_input(capsys, *paths):
     return capsys.readouterr().out
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
         str(one.relative_to(FIXTURES))
         for pattern in ("pasted/*/paste.txt", "bundles/*-crmsh5.tar.xz", "bundles/*-sos*.tar.xz")
-        for one in every_nth(2, sorted(FIXTURES.glob(pattern)))
+        for one in sorted(FIXTURES.glob(pattern))
     ],
 )
 def test_pasted_text_and_bundles(name, capsys, monkeypatch):
@@ -101,7 +100,6 @@ def test_pasted_text_and_bundles(name, capsys, monkeypatch):
     assert too_long(shown) == []
 
 
-@pytest.mark.slow
 def test_the_finding_of_each_rule(tmp_path):
     wrong = []
     for rule in all_rules():

@@ -43,6 +43,7 @@ def test_the_board_names_only_what_the_list_shows(codes):
     assert named == set(re.findall(r"(?:error|warning|info) ([A-Z]{3}\d{3})", listed)) != set()
 
 
+@pytest.mark.real
 def test_the_page_of_a_bundle_has_the_info_findings_last():
     page = html("diagnose", FIXTURES / "bundles/fenced-crmsh4.tar.xz")
     infos = page.index("<h3>For information")

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import pytest
-
 from hadoctor.collect.inputs.files import subjects_in_text
 from hadoctor.engine.judge import apply_rule
 from hadoctor.engine.registry import select_rules
@@ -17,8 +15,6 @@ from hadoctor.syntax.element import Element, Value
 from hadoctor.target import DEFAULTS
 from tests.rules.cases import examples
 from tests.shell.fixtures import CORPUS
-
-pytestmark = pytest.mark.slow
 
 EVERY = select_rules((), ()).of("pacemaker")
 RULES = [rule for rule in EVERY if rule.samples]

@@ -17,7 +17,7 @@ from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
 from rules.runtime.run004_membership_incomplete._elimination import MissingNodeFacts
-from tests.extent import rounds
+from tests.generated import rounds
 
 PEER = "10.0.0.2"
 ROUTE = Route(0, "10.0.0.1", PEER, "eth0")
@@ -63,7 +63,7 @@ def excluded(found):
     return " ".join(one.text for one in found.notes if one.at.source.name == "ruled out")
 
 
-@settings(max_examples=rounds(200, with_all=600), deadline=None, derandomize=True)
+@settings(max_examples=rounds(200), deadline=None, derandomize=True)
 @given(GONE, st.none() | TRAILS, st.none() | PINGS, st.sampled_from(({}, MULTICAST)))
 def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
     found = reason(gone, trail, ping, keys)

@@ -44,7 +44,6 @@ def test_multicast_address_derived_from_the_name() -> None:
     )
 
 
-@pytest.mark.slow
 def test_derived_addresses_are_those_of_the_daemon() -> None:
     looked = 0
     for target, name in VERDICTS.items():

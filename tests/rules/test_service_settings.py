@@ -66,6 +66,7 @@ def compare(folder, monkeypatch, service, first, second, rule=clu011.service_con
     return list(rule.check(Peers(peers)))
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("service", "path", "line", "place"),
     [
@@ -85,6 +86,7 @@ def test_a_line_of_one_node(tmp_path, monkeypatch, service, path, line, place):
     assert any(name.startswith("bob:") and name.endswith(place) for name in names), names
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("service", "path", "first", "second", "differs"),
     [
@@ -126,6 +128,7 @@ def test_what_counts_as_a_difference(tmp_path, monkeypatch, service, path, first
     assert [type(finding) for finding in findings] == [Finding] * differs
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("text", "needed"),
     [

@@ -47,6 +47,7 @@ def test_what_is_refused(ip: str, mask: str, refused: bool) -> None:
     assert (Severity.ERROR in severities(ip, more)) is refused
 
 
+@pytest.mark.real
 @pytest.mark.skipif(not AGENT.exists(), reason="the agent is not installed")
 @pytest.mark.parametrize(("ip", "mask", "refused"), CASES)
 def test_the_agent_says_so(ip: str, mask: str, refused: bool) -> None:

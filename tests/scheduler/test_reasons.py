@@ -19,6 +19,8 @@ from tests.report.html.pages import html, parsed, words
 from tests.scheduler.verdict import available
 from tests.scheduler.verdict.clusters import DATABASE, judged
 
+pytestmark = pytest.mark.real
+
 BASE = """node 1: alice utilization cpu=2 attributes site=east
 node 2: bob utilization cpu=1 attributes site=west
 property stonith-enabled=false cluster-infrastructure=corosync {}

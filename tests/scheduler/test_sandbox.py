@@ -2,7 +2,11 @@
 
 import re
 
+import pytest
+
 from hadoctor.util.sandbox import MEMORY_MAX, SIZE_MAX, Sandbox, SandboxJob
+
+pytestmark = pytest.mark.real
 
 
 def test_the_limits_are_in_force():

@@ -12,6 +12,7 @@ from .fixtures import shell
 from .oracle import Shell
 
 __all__ = ["shell"]
+pytestmark = pytest.mark.real
 
 ASCII = [chr(n) for n in (9, *range(32, 128)) if chr(n) not in '"\\']
 OTHERS = "\x80\xa0üß€“–\u200b\u2028中😀\ufeff"

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.extent import every_nth, rounds
 from tests.required import require_crm
 
 from . import available
@@ -16,9 +15,10 @@ from .fixtures import CORPUS, recorded, shell
 from .oracle import SYSTEM_PATH, Shell, Verdict, program
 
 __all__ = ["shell"]
+pytestmark = pytest.mark.real
 
 RECORDED = recorded("verdicts.jsonl")
-SOME = sorted(RECORDED)[::20]
+ACCEPTED = [name for name, record in RECORDED.items() if record["accepted"]]
 # Each shows something that cibadmin or crm_diff does, and that the driver does itself.
 STORED = {
     "tab": b'primitive p Dummy params a="x\ty" b="<&>"',
@@ -35,7 +35,7 @@ STORED = {
 }
 
 
-@pytest.mark.parametrize("name", every_nth(9, RECORDED))
+@pytest.mark.parametrize("name", RECORDED)
 def test_repeats_recorded_verdict(name: str, shell: Shell) -> None:
     record = RECORDED[name]
     answer = shell.load((CORPUS / name).read_bytes())
@@ -58,14 +58,14 @@ def test_repeats_recorded_verdicts_of_another_release(release: str) -> None:
                 assert answer.show == record.get("show")
 
 
-@pytest.mark.parametrize("name", SOME)
+# A bundle's attributes are printed in their original order, but the canonical text has them sorted.
+@pytest.mark.parametrize(
+    "name", [name for name in ACCEPTED if "<bundle" not in RECORDED[name]["cib"]]
+)
 def test_shows_what_it_stored(name: str, shell: Shell) -> None:
-    answer = shell.load((CORPUS / name).read_bytes())
-    # A bundle's attributes are printed in their original order, but the canonical text has them
-    # sorted.
-    if answer.cib is not None and "<bundle" not in answer.cib:
-        shown = shell.print(answer.cib)
-        assert (shown.valid, shown.show) == (True, answer.show)
+    shown = shell.print(RECORDED[name]["cib"])
+    assert shown.valid
+    assert shown.show == (CORPUS / name).with_suffix(".show").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize("name", STORED)
@@ -74,8 +74,9 @@ def test_stores_what_cibadmin_stores(name: str, shell: Shell) -> None:
     assert ours[:4] == theirs[:4]
 
 
-@pytest.mark.parametrize("name", SOME[: rounds(2, with_all=4)])
+@pytest.mark.parametrize("name", ["cluster-web-vip-two-nodes.crm", "coloc-order-010.crm"])
 def test_says_what_the_program_says(name: str, shell: Shell, tmp_path: Path) -> None:
+    """The program accepts the first file, and rejects the second."""
     require_crm()
     ours, theirs = shell.load((CORPUS / name).read_bytes()), run(CORPUS / name, tmp_path)
     assert (ours.accepted, ours.show) == (theirs.accepted, theirs.show)

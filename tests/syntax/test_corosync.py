@@ -15,7 +15,6 @@ from hadoctor.syntax import parser_for, tokenize
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.tree import Comment, Document, Junk, Node, Pair, Section, SyntaxProblemKind
 from hadoctor.target import DEFAULT, TARGETS, Target
-from tests.extent import further, rounds
 
 GRAMMAR = parser_for("corosync")
 PARTS = [b"totem", b"node", b"{", b"}", b":", b"#", b" ", b"\t", b"\n", b"\r", b"\0", b"\xa0", b"a"]
@@ -210,10 +209,9 @@ def test_name_on_the_line_above_the_brace() -> None:
     assert document.root.children[1].name == "totem"
 
 
-MANY = rounds(50_000, with_all=200_000)
+MANY = 50_000
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     [
@@ -229,7 +227,7 @@ MANY = rounds(50_000, with_all=200_000)
     ],
     ids=range(9),
 )
-@pytest.mark.parametrize("target", [*further("2.4"), "3.1"])
+@pytest.mark.parametrize("target", ["2.4", "3.1"])
 def test_large_and_deep_input_is_no_problem(data: bytes, target: str) -> None:
     """Releases since 3.0 read lines in the same way."""
     document = parse(Source("x", data), TARGETS[target])

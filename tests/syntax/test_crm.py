@@ -168,7 +168,6 @@ def test_xml_text_has_places() -> None:
     assert offset(len(statement.raw)) == len(data)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     [

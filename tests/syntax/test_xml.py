@@ -218,7 +218,6 @@ def test_nesting_as_deep_as_libxml2() -> None:
     assert problem(b"<a>" * 100_000).message == "elements are nested more than 257 deep"
 
 
-@pytest.mark.slow
 def test_many_attributes() -> None:
     text = "<a " + " ".join(f'a{n}="{n}"' for n in range(100_000)) + "/>"
     element = root(read(text))
@@ -226,13 +225,11 @@ def test_many_attributes() -> None:
     assert element.place("a99999").text == "99999"
 
 
-@pytest.mark.slow
 def test_too_many_things() -> None:
     comments = b"<a>" + b"<!---->" * (MAX_ATTRIBUTES + 1) + b"</a>"
     assert problem(comments).message.startswith("too large: hadoctor reads only 400000 elements")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     [

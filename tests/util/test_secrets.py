@@ -14,12 +14,12 @@ from hadoctor.report.text import difference
 from hadoctor.util.secrets import is_secret_name, mask_secrets
 from tests.cli.conftest import cli
 from tests.examples import check
-from tests.extent import EXPLORE, rounds
+from tests.generated import rounds
 from tests.patience import ends
 
 __all__ = ["cli"]
 
-EXAMPLES = EXPLORE or rounds(10, with_all=25)
+EXAMPLES = rounds(10)
 SECRET = "Zq7Xw9Kv4Jm8Hy"
 KEY = "".join(random.Random(1).choices("GHJKQVWXYZjqvwxz23456789", k=160))
 CRM = "node 1: n1\nnode 2: n2\nprimitive f stonith:fence_ipmilan {}\nproperty stonith-enabled=1\n"
@@ -94,6 +94,7 @@ def test_no_format_shows_a_damaged_secret(form):
     assert [one for one in chosen if leaks(outputs(name, frame.format(one).encode()))] == []
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "text"),
     [

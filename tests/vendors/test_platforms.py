@@ -26,6 +26,7 @@ def test_cluster_with_sbd():
     assert sorted(problems(variant("hana-classic"), platform="gcp")) == ["CLD003", "RES015"]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("name", "says"), [("aws", "AWS needs 30000"), ("asure", "must be azure")])
 def test_option(name, says):
     command = [sys.executable, "-m", "hadoctor", "check", "--select=CLD", "--platform", name, "-"]

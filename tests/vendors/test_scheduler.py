@@ -6,6 +6,8 @@ import pytest
 from tests.differential.scheduler import simulator
 from tests.vendors.clusters import Simulation, problems, variant
 
+pytestmark = pytest.mark.real
+
 both = pytest.mark.parametrize("wrong", [True, False])
 PLAIN = "node 1: a\nnode 2: b\nproperty stonith-enabled=false\n"
 X = "primitive x Dummy op monitor interval=10"

@@ -7,7 +7,7 @@ import pytest
 from hadoctor.cli.lsp import completions, hover
 from hadoctor.cli.lsp.document import OpenDocument
 from tests.cli.lsp.client import edited
-from tests.extent import rounds
+from tests.generated import rounds
 
 CONF, CRM, CIB, PCS = "corosync.conf", "a.crm", "cib.xml", "a.pcs"
 CREATE = "pcs resource create a IPaddr2"
@@ -127,7 +127,7 @@ def test_nothing_in_comments_and_other_files(name, text):
 
 def test_in_damaged_text_a_completion_stays_at_the_cursor():
     chance = random.Random(1)
-    for name, text, _, _ in OFFERS * rounds(5, with_all=30):
+    for name, text, _, _ in OFFERS * rounds(5):
         letters = list(text.replace("|", ""))
         for extra in (*chance.choices("\"'\\\n\r\0 <>/{}:=@#😀", k=2), "|"):
             letters.insert(chance.randint(0, len(letters)), extra)

@@ -8,7 +8,7 @@ import hadoctor
 from hadoctor.edit import apply
 from tests.cli.lsp.client import COMMAND, CONF, FIXTURES, PATIENCE, Client, edited, split
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.real
 
 CRM = 'primitive vip IPaddr2 description="😀é" params ip=10.0.0.9 cidr_netmsk=24\n'
 PCS = "pcs resource create vip IPaddr2 ip=192.0.2.9 cidr_netmsk=24\n"

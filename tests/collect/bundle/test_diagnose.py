@@ -20,7 +20,7 @@ from hadoctor.diagnosis.bundles import read_bundle, snapshot_of_bundle
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running import QdeviceState
-from tests.extent import rounds
+from tests.generated import rounds
 
 FOLDER = Path(__file__).parents[3] / "fixtures/bundles"
 SPLIT = "CLU022 RUN029 RUN029 RUN002"
@@ -66,6 +66,7 @@ def codes(report):
     return " ".join(one["code"] for one in report["findings"] if one["severity"] != "info")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("names", EXPECTED)
 def test_the_cause_comes_first(names, diagnose):
     code, report = diagnose(*map(bundle, names.split()))
@@ -80,6 +81,7 @@ def test_same_as_on_the_live_node(diagnose):
     assert collected == live != []
 
 
+@pytest.mark.real
 def test_board_and_incident(diagnose):
     _, text = diagnose(bundle("fenced-crmsh4"), format_="human")
     assert re.search(r"probable cause:\n.*node2 was fenced.*firewall", text)
@@ -93,6 +95,7 @@ def test_board_and_incident(diagnose):
     assert "node2: not checked" in diagnose(bundle("partial-crmsh4"), format_="human")[1]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("line", "code", "told"),
     [
@@ -115,6 +118,7 @@ def test_corosync_was_killed_and_restarted(line, code, told, diagnose, tmp_path)
     assert report["timeline"][0]["node"] == report["incidents"][0]["node"] == "node2"
 
 
+@pytest.mark.real
 def test_folders_and_archives_in_archives(diagnose, tmp_path):
     (case := tmp_path / "case/two").mkdir(parents=True)
     key = unpacked("fenced-sos2", case) / "etc/corosync/authkey"
@@ -128,6 +132,7 @@ def test_folders_and_archives_in_archives(diagnose, tmp_path):
         assert "SEC003" in {one["code"] for one in report["skipped"]}
 
 
+@pytest.mark.real
 def test_nothing_comes_from_this_machine(diagnose, tmp_path):
     (top := tmp_path / "report").mkdir()
     (tmp_path / "outside").write_text("outside {")
@@ -169,7 +174,7 @@ def test_bad_input(diagnose, tmp_path):
 @pytest.mark.parametrize("name", ["healthy-sos", "healthy-crmsh4"])
 def test_what_was_not_collected_is_no_finding(name, diagnose, monkeypatch):
     files, chance = load(str(bundle(name)))[0].files, random.Random(1)
-    for _ in range(rounds(3, with_all=12)):
+    for _ in range(rounds(3)):
         some = {p: file for p, file in files.items() if chance.random() < 0.6 or "RUNNING" in p}
         monkeypatch.setattr(
             "hadoctor.diagnosis.bundles.load", lambda _, some=some: (Tree(some), [])
@@ -190,7 +195,7 @@ def test_damaged_files_break_nothing(name):
             )
         return file._replace(data=b" ".join(words))
 
-    for _ in range(rounds(3, with_all=12)):
+    for _ in range(rounds(3)):
         for node in layouts.find_nodes(Tree({p: damaged(f) for p, f in files.items()}), name):
             assert "the probe failed" not in repr(
                 snapshot_of_bundle(node, logged_events(node)).facts
@@ -216,12 +221,14 @@ def test_sbd_quorum_device_and_rpm(tmp_path):
     assert found.node.facts[Identity].corosync == "3.1.8"
 
 
+@pytest.mark.real
 def test_a_node_is_named_once():
     command = [sys.executable, "-m", "hadoctor", "diagnose", "--format", "nagios"]
     done = subprocess.run([*command, bundle("healthy-crmsh4")], capture_output=True, text=True)
     assert " - node1: not checked: membership" in done.stdout
 
 
+@pytest.mark.real
 def test_a_forgotten_node_is_no_missing_bundle(diagnose, tmp_path):
     for path in unpacked("healthy-sos", tmp_path).rglob("*"):
         if path.is_file() and b"</nodes>" in (data := path.read_bytes()) and b"<cib " in data:
@@ -231,6 +238,7 @@ def test_a_forgotten_node_is_no_missing_bundle(diagnose, tmp_path):
     assert not [line for line in lines if "stale" in line and "no bundle" in line]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("failed", [True, False])
 def test_ip_addr_tells_why_an_address_did_not_start(failed, tmp_path, diagnose):
     """This bundle has no routing table, so only the failure proves that no route leads there."""

@@ -11,6 +11,7 @@ from hadoctor.facts.node.log import Log
 from tests.collect.bundle.test_diagnose import bundle, unpacked
 
 
+@pytest.mark.real
 def test_a_long_log_in_a_topic_of_supportconfig(tmp_path):
     topic = unpacked("fenced-supportconfig2", tmp_path) / "ha.txt"
     title = b"# /var/log/pacemaker/pacemaker.log - Last 500 Lines\n"
@@ -32,6 +33,7 @@ def test_sections_do_not_depend_on_how_the_file_is_read():
         assert b"".join(condense_topic_file(chunks, set())) == text
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("mib", [27, 36, 60, 400])
 def test_little_memory(mib):
     command = [sys.executable, "-m", "hadoctor", "diagnose", bundle("fenced-sos2")]

@@ -106,6 +106,7 @@ def test_ip():
     assert not answer_route_get(one, "10.3.0.1").ok
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "change",
     [

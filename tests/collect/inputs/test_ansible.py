@@ -81,6 +81,7 @@ def test_the_commands_of_the_modules():
     assert part.source.text == COMMANDS
 
 
+@pytest.mark.real
 def test_pcs_accepts_the_commands(host_pcs):
     ran = host_pcs.run([line.removeprefix("pcs ") for line in COMMANDS.splitlines()])
     assert ran.accepted, ran.errors

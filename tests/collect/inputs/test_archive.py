@@ -20,7 +20,7 @@ from hadoctor.collect.inputs.archive import (
     entries,
     is_archive,
 )
-from tests.extent import rounds
+from tests.generated import rounds
 
 COMPRESSORS = [gzip.compress, bz2.compress, lzma.compress]
 END = bytes(1024)
@@ -95,7 +95,7 @@ def test_damage_raises_nothing_else():
     tar = entry("a" * 200, b"one") + entry("b", b"two") + END
     samples = [tar, zipped({"a": "one", "b": "two"}), *(pack(tar) for pack in COMPRESSORS)]
     chance = random.Random(1)
-    for _ in range(rounds(1000, with_all=3000)):
+    for _ in range(rounds(1000)):
         data = bytearray(chance.choice(samples))
         data[chance.randrange(len(data))] = chance.randrange(256)
         with suppress(UnpackError):

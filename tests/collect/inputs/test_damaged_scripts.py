@@ -13,7 +13,6 @@ import pytest
 
 import hadoctor
 from tests.collect.inputs.test_forms import fixed
-from tests.extent import further, one_of_each
 from tests.required import require, require_crm
 from tests.scheduler.plan.planning import CLUSTER, plan  # noqa: F401 a fixture
 from tests.scheduler.verdict import available
@@ -108,7 +107,7 @@ def test_the_cause_is_named_and_fixed(meant, old, new, word):
 @pytest.mark.real
 @pytest.mark.parametrize(
     ("meant", "old", "new", "word"),
-    [case for cases in (CASES, CUT_SHORT) for case in one_of_each(cases, lambda case: case[-1])],
+    [*CASES, *CUT_SHORT],
 )
 def test_bash_agrees(meant, old, new, word):
     require_crm()
@@ -179,6 +178,7 @@ def test_each_program_has_its_rule():
     assert found >= {("PCM001", 2), ("PCM270", 4)}
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("path", sorted(FIXTURES.glob("*.sh")), ids=lambda path: path.name)
 def test_plan_rejects_what_check_reports(path, plan):
     available.require()
@@ -189,6 +189,7 @@ def test_plan_rejects_what_check_reports(path, plan):
     assert cause in str(done.pacemaker["rejected"])
 
 
+@pytest.mark.real
 def test_plan_still_predicts_the_other_commands(plan):
     available.require()
     done = plan(f"{BASH}crm resource stop \\ \n web\npcs resource disable app\n")
@@ -199,9 +200,7 @@ def test_a_backslash_at_the_end_of_the_text():
     assert not damage(f"{PCS} \\", "session.txt")
 
 
-@pytest.mark.parametrize(
-    "piece", ["\r", '="', DASH, "\\ \n", *further("\\ \r", '\\"', " '", "key")]
-)
+@pytest.mark.parametrize("piece", ["\r", '="', DASH, "\\ \n", "\\ \r", '\\"', " '", "key"])
 def test_long_lines_are_fast(piece):
     started = time.process_time()
     hadoctor.check(text=f"{BASH}{PCS} {DASH} {piece * 20_000}x\n", name="setup.sh")

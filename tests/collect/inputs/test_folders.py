@@ -85,6 +85,7 @@ def as_ordinary_user(folder: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*drop, *command, "--exit-zero", folder], capture_output=True, text=True)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("file", "closed", "mode", "complete"),
     [

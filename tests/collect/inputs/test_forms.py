@@ -19,7 +19,7 @@ from hadoctor.engine.fix import fix, make_checker
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULTS
-from tests.extent import rounds
+from tests.generated import rounds
 from tests.test_wild import framed
 
 TEXTS = {
@@ -238,6 +238,7 @@ def test_template(name, text):
     assert fixed(text.encode(), name) == text.encode()
 
 
+@pytest.mark.real
 def test_fix_leaves_packed_files_alone(tmp_path):
     files = {"a.gz": gzip.compress(TEXTS["conf"].encode("utf-16")), "b.tar.bz2": archive("")}
     for name, data in files.items():
@@ -249,13 +250,14 @@ def test_fix_leaves_packed_files_alone(tmp_path):
 
 def test_damaged_forms_get_an_answer():
     dice = random.Random(20)
-    for _ in range(rounds(75, with_all=300)):
+    for _ in range(rounds(75)):
         data = bytearray(dice.choice(list(FORMS.values()))[0](dice.choice(list(TEXTS.values()))))
         at = dice.randrange(len(data))
         data[at : at + dice.choice((0, 1, 9, 999))] = dice.randbytes(dice.randrange(3))
         assert not hadoctor.check(text=bytes(data)).broken
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("option", ["--diff", "--format=json", "--full"])
 def test_restoring_reveals_no_password(option):
     text = "primitive f stonith:fence_ipmilan params password=sesame\n".encode("utf-16")

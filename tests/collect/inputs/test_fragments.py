@@ -69,6 +69,7 @@ def test_what_is_visible_is_judged(code, text):
     assert code in {found for found, *_ in said(text)}
 
 
+@pytest.mark.real
 def test_a_fixed_script_runs_the_same_commands():
     def commands(text):
         script = b'crm() { echo "$2 $3" >&3; }; exec 3>&1\n' + text.replace(b"/usr/sbin/", b"")

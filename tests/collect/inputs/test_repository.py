@@ -92,6 +92,7 @@ LINE = st.builds(
 )
 
 
+@pytest.mark.real
 @pytest.mark.skipif(shutil.which("git") is None, reason="no git")
 @settings(
     max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]

@@ -147,6 +147,7 @@ def test_deep_facts_are_rejected() -> None:
         _load_fact(Identity, data)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", HOSTILE)
 def test_hostile_files_have_an_answer(name: str, tmp_path: Path) -> None:
     """With its place, and the exit code for unreadable files."""

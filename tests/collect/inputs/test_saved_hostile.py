@@ -10,7 +10,6 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -22,9 +21,7 @@ from hadoctor.engine.run import run
 from hadoctor.report import human
 from hadoctor.target import DEFAULTS
 from tests.collect.probe.frozen import Frozen
-from tests.extent import rounds
-
-pytestmark = pytest.mark.slow
+from tests.generated import rounds
 
 FOLDER = Path(__file__).parents[3] / "fixtures" / "nodes"
 NODES = ("cluster-sound", "cluster-trouble", "cluster-device")
@@ -62,7 +59,7 @@ def places(value: Any) -> Iterator[tuple[Any, Any]]:
             yield from places(one)
 
 
-@settings(max_examples=rounds(25, with_all=100), deadline=None)
+@settings(max_examples=rounds(25), deadline=None)
 @given(st.sampled_from(NODES), st.integers(0), st.sampled_from(NASTY))
 def test_anything_may_be_anything(name: str, number: int, nasty: Any) -> None:
     changed = copy.deepcopy(saved(name))

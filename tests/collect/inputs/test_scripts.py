@@ -11,7 +11,7 @@ from hadoctor.collect.inputs.embedded import script
 from hadoctor.source import Source
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import parse_commands
-from tests.extent import rounds
+from tests.generated import rounds
 
 A = "pcs resource create a Dummy"
 B = "pcs resource create b Dummy"
@@ -106,6 +106,7 @@ def test_a_script_with_three_parts():
     assert [part.kind for part in found] == ["crm", "pcs", "corosync.conf"]
 
 
+@pytest.mark.real
 def test_the_words_are_those_that_bash_passes(tmp_path):
     stub = tmp_path / "pcs"
     stub.write_text("#!/bin/sh\nprintf '%s\\0' \"$@\"; printf '\\1'\n")
@@ -155,7 +156,7 @@ def test_any_text_is_read_and_has_its_places():
     bits += """if then else fi for in do done case esac ;; <<E E $( ${ $V V=a "$@" {1..2} {{ }}""".split()
     bits += [*"\n\n\n   ;|&(){}<>'\"`\\#$\r\u201c", "totem {", "local ", "shift"]
     chance = random.Random(1)
-    for _ in range(rounds(400, with_all=1500)):
+    for _ in range(rounds(400)):
         source = Source("x", " ".join(chance.choices(bits, k=25)).replace("  ", "").encode())
         for part in script.parts(source):
             place = origin(part.source.whole)

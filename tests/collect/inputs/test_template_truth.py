@@ -10,7 +10,7 @@ import hadoctor
 from hadoctor.generate.convert import configurations, convert
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
-from tests.extent import EXPLORE, rounds
+from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
 FILES = sorted(
@@ -26,7 +26,7 @@ FILES = sorted(
     if path.stat().st_size < 6000
     and not re.search(rb"[^\t\n -~]|\{\{|\{%|\$[{A-Z]", path.read_bytes())
 )
-EXAMPLES = EXPLORE or rounds(18, with_all=60)
+EXAMPLES = rounds(18)
 VALUES = {
     ".conf": r"(?m)^[ \t]*\w+: *([\w./:-]+)$",
     ".crm": r"""(?m)(?<= )[\w-]+="?([\w./:-]+)(?=["\s])|^(?:primitive|group|node) ([\w.-]+)(?=\s)""",

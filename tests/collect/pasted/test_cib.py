@@ -13,6 +13,7 @@ from hadoctor.scheduler import simulate
 CIB = (Path(__file__).parents[3] / "fixtures/nodes/cib-with-mixed-states.xml").read_bytes()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("installed", [True, False])
 def test_an_input_of_the_scheduler(installed, tmp_path, monkeypatch):
     if not installed:

@@ -10,14 +10,14 @@ import pytest
 
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
-from tests.extent import every_nth, rounds
+from tests.generated import rounds
 from tests.required import require
 from tests.stacks.stack import HOST
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
 CIBS = [
     *sorted(FIXTURES.glob("nodes/cib-with-*.xml")),
-    *every_nth(4, sorted(FIXTURES.glob("why/*.xml"))),
+    *sorted(FIXTURES.glob("why/*.xml")),
 ]
 NODES = ("ash", "elm", "oak")
 ACTIONS = ("start_0", "stop_0", "monitor_0", "monitor_10000")
@@ -130,11 +130,13 @@ def assert_reconciled(cib, diagnose):
         assert not expected or (code == 1 and "looks normal" not in report), text + report
 
 
-@pytest.mark.parametrize("seed", range(rounds(16, with_all=150)))
+@pytest.mark.real
+@pytest.mark.parametrize("seed", range(rounds(16)))
 def test_injected_faults_are_reported(seed, tmp_path, diagnose):
     assert_reconciled(generated_cib(seed, tmp_path / "cib.xml"), diagnose)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("cib", CIBS, ids=lambda path: path.stem)
 def test_faults_in_saved_cibs_are_reported(cib, diagnose):
     assert_reconciled(cib, diagnose)

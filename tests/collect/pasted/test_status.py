@@ -18,7 +18,7 @@ from hadoctor.facts.node.cluster import (
     without_instance_number,
 )
 from hadoctor.facts.node.fencing import FenceHistory
-from tests.extent import rounds
+from tests.generated import rounds
 
 NODES = Path(__file__).parents[3] / "fixtures/nodes"
 OLD = """\
@@ -89,6 +89,7 @@ def essence(state):
     }
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["cib-with-failures.xml", "cib-with-mixed-states.xml"])
 def test_text_and_xml_give_the_same_state(each_stack, name):
     def state(*options):
@@ -192,7 +193,7 @@ def test_table_of_hana():
 
 def test_damaged_text_never_crashes():
     chance, pieces = random.Random(1), re.split(r"(\W)", OLD)
-    for _ in range(rounds(100, with_all=300)):
+    for _ in range(rounds(100)):
         kept = (one if chance.random() < 0.9 else chance.choice(pieces) for one in pieces)
         state = facts("".join(kept)).get(ClusterState, ClusterState(""))
         assert all(one.id for one in state.resources)

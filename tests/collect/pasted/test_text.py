@@ -83,6 +83,7 @@ def test_json_and_html_say_what_was_recognised_and_what_is_wanted(run):
     assert "from oak2: corosync-cfgtool -s" in page
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("format_", ["human", "json", "html"])
 def test_passwords_are_masked(run, format_):
     out = run("diagnose", SESSION, format=format_, verbose=True)[1]

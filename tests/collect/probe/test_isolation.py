@@ -192,6 +192,7 @@ def test_apache_has_its_account_in_envvars(tmp_path: Path) -> None:
     assert [setting[:2] for setting in settings[:-1]] == [("user", "www-data")]
 
 
+@pytest.mark.real
 def test_a_shell_keeps_a_folder_busy(tmp_path: Path) -> None:
     busy, free = tmp_path / "data", tmp_path / "dat"
     busy.mkdir()

@@ -45,6 +45,7 @@ def named(machine: Machine) -> tuple[ProcessInfo, ...]:
     return found
 
 
+@pytest.mark.real
 def test_a_process(tmp_path: Path) -> None:
     machine = Machine()
     with sleeper(tmp_path) as process:
@@ -60,6 +61,7 @@ def test_a_process(tmp_path: Path) -> None:
         assert until(lambda: not named(machine), bool)
 
 
+@pytest.mark.real
 @pytest.mark.skipif(os.geteuid() != 0, reason="a process namespace needs root")
 def test_a_process_of_a_container(tmp_path: Path) -> None:
     with sleeper(tmp_path, "unshare", "--pid", "--fork", "--kill-child") as process:
@@ -70,6 +72,7 @@ def test_a_process_of_a_container(tmp_path: Path) -> None:
         assert named(Machine()) == ()
 
 
+@pytest.mark.real
 def test_variables_that_matter() -> None:
     code = "import time; print(flush=True); time.sleep(60)"
     environment = {"COROSYNC_MAIN_CONFIG_FILE": "/srv/a.conf", "PASSWORD": "secret"}
@@ -108,6 +111,7 @@ def test_a_socket(address: str) -> None:
     assert [(s.address, s.pid) for s in found.on(port)] == [(address, os.getpid())]
 
 
+@pytest.mark.real
 def test_recorded_answers(tmp_path: Path) -> None:
     import json
 

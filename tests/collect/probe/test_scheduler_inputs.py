@@ -84,6 +84,7 @@ def test_old_passwords_and_the_status_stay_on_the_node(store):
     assert b"node_state" not in found.text
 
 
+@pytest.mark.real
 def test_a_bundle_with_only_inputs(tmp_path):
     folder = unpacked("fenced-crmsh4", tmp_path) / "node1"
     for log in ("ha-log.txt", "pacemaker.log"):

@@ -15,7 +15,7 @@ from hadoctor.collect.remote.world import Remote
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ConnectionFailure
 from tests.collect.remote.standin import RUN, conf
-from tests.extent import EXPLORE, rounds
+from tests.generated import rounds
 
 pytestmark = pytest.mark.real
 ASKED = f"echo {READY}; grep -q '^.0,\"start\"'; "
@@ -104,7 +104,7 @@ def _garbled(value, dice):
     )
 
 
-@pytest.mark.parametrize("seed", range(EXPLORE or rounds(1, with_all=3)))
+@pytest.mark.parametrize("seed", range(rounds(1)))
 def test_lies_of_the_right_type(ssh, monkeypatch, capsys, seed):
     ask = connection.Connection.ask
 

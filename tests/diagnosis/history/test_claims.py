@@ -49,7 +49,7 @@ def test_rings_of_separate_clusters_show_no_clock_error(tmp_path):
     assert not build_history(logs).skews
 
 
-@pytest.mark.slow
+@pytest.mark.real
 def test_the_history_does_not_depend_on_the_hash_seed():
     logs = sorted((FIXTURES / "same-second").glob("*.log"))
     outputs = {

@@ -23,6 +23,7 @@ def history(*arguments, stdin=b""):
     return done.returncode, done.stdout.decode(), done.stderr.decode()
 
 
+@pytest.mark.real
 def test_standard_input_and_a_further_output(tmp_path):
     packed = b"".join(one.read_bytes() for one in sorted(CUT.glob("*/journal.log.gz")))
     code, out, _ = history("-", f"--output=json={tmp_path}/out", stdin=packed)
@@ -31,6 +32,7 @@ def test_standard_input_and_a_further_output(tmp_path):
     assert "<stdin>:" in out
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("arguments", "expected", "said"),
     [
@@ -48,6 +50,7 @@ def test_exit_codes(arguments, expected, said):
     assert said in out + err
 
 
+@pytest.mark.real
 def test_an_output_does_not_replace_a_log(tmp_path):
     shutil.copytree(CUT, tmp_path, dirs_exist_ok=True)
     log = tmp_path / "node1/journal.log.gz"
@@ -83,6 +86,7 @@ def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path,
     assert gap.endswith("a log that it names may be missing")
 
 
+@pytest.mark.real
 def test_an_output_of_any_size():
     assert (
         sum(map(len, stream_output(("/bin/sh", "-c", "head -c 20000000 /dev/zero"), 60)))

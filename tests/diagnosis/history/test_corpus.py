@@ -12,7 +12,7 @@ import pytest
 
 from hadoctor.collect.logs import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
-from tests.extent import rounds
+from tests.generated import rounds
 
 INCIDENTS = Path(__file__).parents[3] / "fixtures" / "incidents"
 SAYS = {
@@ -202,7 +202,7 @@ def test_wordings_of_other_releases(name, release, tmp_path):
 
 @pytest.mark.parametrize("name", SAYS)
 def test_lines_that_are_missing_or_out_of_order(name):
-    for seed in range(rounds(2, with_all=6)):
+    for seed in range(rounds(2)):
         chance = random.Random(seed)
         damaged = []
         for log in logs(name):

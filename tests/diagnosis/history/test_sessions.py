@@ -47,7 +47,6 @@ SESSIONS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("stamps", [list, without_fractions])
 def test_each_step_is_told(name, stamps):

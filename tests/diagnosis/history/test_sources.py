@@ -20,7 +20,7 @@ from hadoctor.diagnosis.history.run import build_history, history_of_period
 from hadoctor.facts.logs import scan
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.node.log import Log
-from tests.extent import rounds
+from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
 CUT = FIXTURES / "incidents/network-cut"
@@ -266,7 +266,7 @@ def test_damaged_logs(tmp_path):
         "٣月".encode(),
         b'"',
     ]
-    for _ in range(rounds(40, with_all=150)):
+    for _ in range(rounds(40)):
         data = bytearray(chance.choice(samples))
         for _ in range(40):
             place = chance.randrange(len(data))

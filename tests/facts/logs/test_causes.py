@@ -58,7 +58,6 @@ def test_what_an_agent_says_is_not_about_corosync():
     assert explain_message("corosync: [KNET  ] rx: Unable to decrypt packet").name == "key-differs"
 
 
-@pytest.mark.slow
 def test_patterns_are_quick():
     starts = [line[: len(line) * 3 // 4] for _, one in WORDINGS for line, _ in one.samples]
     with ends():

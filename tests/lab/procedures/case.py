@@ -49,8 +49,7 @@ class Case(NamedTuple):
     plan: Mapping[str, Any] = COROSYNC
     packages: tuple[str, ...] = ()
     """What apt can install on n1."""
-    always: bool = False
-    """Whether it also runs without LAB=all."""
+    typical: bool = False
 
 
 def followed(cluster: Cluster, case: Case) -> None:

@@ -96,7 +96,7 @@ CASES = (
         ("corosync -t", "systemctl"),
         told={"the reason above is resolved": f"rm -r {UNITS}/corosync.service.d"},
         fails=("quorumtool",),
-        always=True,
+        typical=True,
     ),
     Case(
         "plan._retry_procedure",

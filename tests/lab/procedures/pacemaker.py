@@ -36,7 +36,7 @@ CASES = (
         "startup-fencing",
         "crm_attribute --name startup-fencing --update false",
         ("--delete",),
-        always=True,
+        typical=True,
     ),
     _case(
         "planners.cib.clear_health_attributes",

@@ -295,7 +295,6 @@ def test_other_roots_and_schemas() -> None:
         refusals("<configuration/>", "0.7")
 
 
-@pytest.mark.slow
 def test_hostile_sizes_end_in_time() -> None:
     words = "".join(f'<primitive id="p{n}" tipe{n}=""/>' for n in range(20_000))
     assert len(refusals(resources(words))) == 40_000

@@ -254,7 +254,6 @@ def test_many_ways_to_the_same_chain_take_no_longer() -> None:
         assert isinstance(verdict(nft.read(text), KNET), Allowed)
 
 
-@pytest.mark.slow
 def test_large_rule_sets_end() -> None:
     lines = [f"-A INPUT -s 10.{n >> 8 & 255}.{n & 255}.7/32 -j DROP" for n in range(40_000)]
     with ends():
@@ -262,7 +261,6 @@ def test_large_rule_sets_end() -> None:
         assert isinstance(verdict(found, KNET), Allowed)
 
 
-@pytest.mark.slow
 def test_nft_sets_are_found_fast() -> None:
     elements = [{"prefix": {"addr": f"10.{n >> 8}.{n & 255}.0", "len": 24}} for n in range(60_000)]
     match = {

@@ -14,14 +14,14 @@ from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, untracked, verdict
 from hadoctor.model.firewall.packets import reverse
 from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
-from tests.extent import EXPLORE, rounds
+from tests.generated import EXPLORE, rounds
 
 from . import available, drawn_iptables, drawn_nft
 from .lab import Answer, Lab, datagrams
 
 pytestmark = pytest.mark.real
 
-EXAMPLES = EXPLORE or rounds(20, with_all=60)
+EXAMPLES = rounds(20)
 START = time.time_ns() if EXPLORE else 0
 NFT = ["nft", "-j", "list", "ruleset"]
 

@@ -153,6 +153,7 @@ def test_the_packages_are_named() -> None:
         assert part in known
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", INSTALLED)
 def test_as_the_installed_agent_says(name: str) -> None:
     program = Path(INSTALLED[name])
@@ -173,6 +174,7 @@ def test_as_the_installed_agent_says(name: str) -> None:
     )
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("type", "taken", "ignored"),
     [

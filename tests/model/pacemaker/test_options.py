@@ -108,6 +108,7 @@ def test_readers() -> None:
     assert named(Place.PROPERTY, "stonith-watchdog-timeout", OLD).can_parse("-1", OLD)
 
 
+@pytest.mark.real
 @pytest.mark.skipif(pacemaker() != OLD, reason="needs the daemons of Pacemaker 2.1.5")
 @pytest.mark.parametrize("daemon", ["based", "controld", "schedulerd", "fenced"])
 def test_as_the_daemons_say(daemon: str) -> None:

@@ -39,6 +39,7 @@ def test_of_two_names_the_release_decides() -> None:
     assert read(text, "3.0").fencing is False
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("old", "new"),
     [("stonith_enabled", "stonith-enabled"), ("symmetric_cluster", "symmetric-cluster")],

@@ -58,7 +58,6 @@ def test_percentages(pacemaker: object) -> None:
     assert values.percentage("-1%") is None
 
 
-@pytest.mark.slow
 def test_hostile_values_take_no_time() -> None:
     for text in ("9" * 1_000_000, " " * 1_000_000, "P" + "1D" * 100_000, "." * 1_000_000):
         for target in PACEMAKER_TARGETS.values():

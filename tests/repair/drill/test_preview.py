@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -13,6 +15,8 @@ from hadoctor.scheduler.start import build_initial_cib, without_monitors
 from hadoctor.target import DEFAULTS
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
+
+pytestmark = pytest.mark.real
 
 SCHEMA = "pacemaker-3.0"
 STAY = "location stay site 100: alice\nrsc_defaults resource-stickiness=50\n"

@@ -15,6 +15,8 @@ from hadoctor.repair.cib_patch import standby_repair
 from hadoctor.repair.executor import TIMER_MODULE, undo
 from hadoctor.repair.journal import EntryState, Journal
 
+pytestmark = pytest.mark.real
+
 TIMER = standalone_script(TIMER_MODULE)
 PROGRAM = """#!/bin/sh
 cd {folder}

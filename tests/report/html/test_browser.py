@@ -10,6 +10,8 @@ from tests.report.html.pages import SHOP, html
 from tests.scheduler.verdict import available
 from tests.scheduler.verdict.clusters import corosync
 
+pytestmark = pytest.mark.real
+
 HOSTILE = "</script><img/src=x/onerror=alert(1)><!--"
 
 

@@ -1,22 +1,18 @@
-"""The table matches what crm_simulate says by itself, with probes and monitors and without shortcuts.
-
-A sample of the corpus by default, all of it with LAB=all.
-"""
+"""The table matches what crm_simulate says by itself, with probes and monitors and without shortcuts."""
 
 import subprocess
 from xml.etree import ElementTree
+
+import pytest
 
 from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.scheduler.verdict import survive
 from hadoctor.target import DEFAULTS
 from tests.differential.scheduler import Text, simulator
-from tests.extent import EVERYTHING
 from tests.report.html.pages import html, parsed, views, words
 from tests.shell.fixtures import CORPUS
 
 FILES = sorted([*CORPUS.glob("*.crm"), *CORPUS.glob("*.show")])
-QUICK = [path for path in FILES[::16] if path.stat().st_size < 5000]
-SAMPLE = FILES if EVERYTHING else QUICK
 
 
 def completed(text):
@@ -101,11 +97,12 @@ def roles(placement):
     return {(name, role) for name, _, promoted in placement for role in (False, promoted)}
 
 
+@pytest.mark.real
 def test_corpus(tmp_path, monkeypatch):
     simulator()
     monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
     losses = 0
-    for path in SAMPLE:
+    for path in FILES:
         (tmp_path / path.name).write_bytes(completed(path.read_bytes()))
         losses += compare(tmp_path / path.name, tmp_path)
-    assert losses > len(SAMPLE) / 2
+    assert losses > len(FILES) / 2

@@ -9,6 +9,8 @@ from tests.browser import browser, emulate, errors, scrolls_sideways  # noqa: F4
 from tests.report.accounts import DAY, NIGHT, PAUSE, account, fencing, told
 from tests.report.html.test_browser import HOSTILE, one, visible
 
+pytestmark = pytest.mark.real
+
 MANY = account(*(fencing(NIGHT + day * DAY) for day in range(120)), nodes=16)
 BOXES = "return [...document.querySelectorAll(arguments[0])].map(e => e.getBoundingClientRect())"
 

@@ -30,6 +30,7 @@ def headline(page):
     return words(parsed(page).find(".//h1"))
 
 
+@pytest.mark.real
 def test_files(checked, tmp_path):
     (tmp_path / "corosync.conf").write_text(corosync(3))
     page = checked(SHOP, "--verdict", f"--output=json={tmp_path / 'out'}")
@@ -54,6 +55,7 @@ def test_without_the_scheduler_nothing_is_promised(checked, monkeypatch):
     assert "not simulated: crm_simulate" in page
 
 
+@pytest.mark.real
 def test_a_disabled_resource_is_not_down(checked):
     page = checked(TWO + FENCED + "primitive a Dummy\nprimitive b Dummy meta target-role=Stopped\n")
     assert views(page)["online"]["b"] == {"status": "stopped"}
@@ -64,12 +66,14 @@ def test_unreadable_input(tmp_path):
     assert headline(html("check", tmp_path / "missing")) == "Not everything could be checked"
 
 
+@pytest.mark.real
 def test_a_large_cluster_has_a_small_page(checked):
     page = checked(cluster(300, 8))
     assert len(views(page)) == 9
     assert len(page) < 200_000
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("command", ["check", "diagnose"])
 def test_current_problems_come_first(command):
     body = parsed(html(command, FIXTURES / "bundles" / "fenced-live2.json"))
@@ -87,6 +91,7 @@ def test_all_nodes_share_one_table(tmp_path):
     assert "down to" in words(table)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("state", ["healthy", "fenced"])
 def test_the_last_node_is_not_called_dispensable(state):
     available.require()
@@ -104,17 +109,20 @@ def test_repeats_of_a_rule_are_folded(checked):
     assert len(body.findall(".//pre")) == 10
 
 
+@pytest.mark.real
 def test_a_bundle():
     page = html("diagnose", FIXTURES / "bundles" / "fenced-crmsh4.tar.xz")
     assert "What happened, according to the logs" in page
     assert any("runs" in row.values() for row in views(page)["now"].values())
 
 
+@pytest.mark.real
 def test_the_time_of_collection_is_written_for_people():
     header = parsed(html("diagnose", FIXTURES / "cut-off")).find(".//header")
     assert "collected 2026-12-26 16:31:52 UTC" in words(header)
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("command", "browser"), [("check", "echo"), ("diagnose", "echo"), ("check", "false")]
 )

@@ -9,6 +9,7 @@ from tests.report.html.pages import FIXTURES, html, views
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("node", "large"), [("n1", 100), ("n2", 100), ("n2", 0)])
 def test_predictions_begin_where_resources_run_now(node, large, monkeypatch, tmp_path):
     monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", large)

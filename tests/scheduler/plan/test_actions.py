@@ -10,6 +10,8 @@ from hadoctor.scheduler.graph import TRANSITION_KEY, parameter_digest
 from tests.scheduler.plan.planning import CLUSTER, plan, words  # noqa: F401 a fixture
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 
+pytestmark = pytest.mark.real
+
 # ruff: noqa: F811 pytest passes fixtures by name
 FAILED = Path(__file__).parents[3] / "fixtures/nodes/cib-with-failures.xml"
 SITE = ["restart app n2", "restart ip n1", "restart web n1"]

@@ -27,6 +27,7 @@ def scheduler():
     available.require()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "text", "mode"),
     [
@@ -46,18 +47,21 @@ def test_notations(plan, name, text, mode):
     assert (done.code, done.pacemaker["mode"], done.actions) == (1, mode, STOP)
 
 
+@pytest.mark.real
 def test_the_user_can_say_that_a_fragment_is_all(plan):
     new = "primitive other ocf:pacemaker:Dummy\n"
     assert plan(new).code == 0
     assert "stop web n1" in plan(new, CLUSTER, "--load", "replace").actions
 
 
+@pytest.mark.real
 def test_a_new_version_of_the_script_that_builds_a_cluster(plan):
     done = plan(BUILT.replace("/run/app", "/run/other"), BUILT)
     assert (done.pacemaker["mode"], done.causes) == ("replace", [([2], ["restart app n2"])])
     assert plan(f"{BUILT}pcs node standby n2\n", BUILT).code == 3
 
 
+@pytest.mark.real
 def test_a_group_that_becomes_a_primitive_is_one_edit(plan):
     old = "node n1\nprimitive a ocf:pacemaker:Dummy\ngroup web a\n"
     new = "node n1\nprimitive web ocf:pacemaker:Dummy op monitor interval=9\n"
@@ -66,23 +70,27 @@ def test_a_group_that_becomes_a_primitive_is_one_edit(plan):
     assert "group 'web' replaced by primitive 'web'; primitive 'a' removed" in done.out
 
 
+@pytest.mark.real
 def test_a_file_without_nodes_and_fencing_still_runs(plan):
     old = "primitive ip IPaddr2 params ip=192.0.2.10\n"
     assert plan(old.replace("10", "11"), old).actions == ["restart ip node1"]
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("agent", ["systemd:apache2", "ocf:heartbeat:nginx"])
 def test_another_agent_restarts_a_resource_once(plan, agent):
     done = plan(CLUSTER.replace("systemd:nginx", agent))
     assert (done.code, done.actions) == (1, ["restart app n2", "restart web n1"])
 
 
+@pytest.mark.real
 def test_the_same_configuration_has_no_edits(plan):
     done = plan(CLUSTER.replace("site-home", "another-id"))
     assert (done.code, done.pacemaker["commits"]) == (0, [])
     assert done.document["findings"] == {"added": [], "removed": []}
 
 
+@pytest.mark.real
 def test_each_command_is_a_commit(plan):
     create = "crm configure primitive app ocf:pacemaker:Dummy params state=/run/app fake=one"
     done = plan(f"crm -F configure delete app\n{create}\n")
@@ -90,27 +98,32 @@ def test_each_command_is_a_commit(plan):
     assert done.causes[0][1] == STOP
 
 
+@pytest.mark.real
 def test_pcs_removes_the_constraint_of_a_move_again(plan):
     done = plan("pcs resource move app n1\n", CLUSTER, "--target", "pcs=0.11")
     assert done.causes == [([1], ["move app n2 n1"]), ([1], ["move app n1 n2"])]
     assert "would move back" in done.pacemaker["warnings"][0]["message"]
 
 
+@pytest.mark.real
 def test_a_pushed_file_is_one_commit(plan):
     edits = "".join(f"pcs -f f.xml resource {verb} app\n" for verb in ("disable", "enable"))
     assert plan(f"pcs cluster cib f.xml\n{edits}pcs cluster cib-push f.xml\n").code == 0
 
 
+@pytest.mark.real
 def test_two_edits_that_are_each_enough_are_both_named(plan):
     ban = "location {0} app rule -inf: defined #{0}\n"
     assert plan(ban.format("uname") + ban.format("id")).causes == [([1], STOP), ([2], STOP)]
 
 
+@pytest.mark.real
 def test_two_edits_that_only_act_together(plan):
     done = plan("location a app -inf: n1\nlocation b app -inf: n2\n")
     assert ([1, 2], STOP) in done.causes
 
 
+@pytest.mark.real
 def test_the_search_says_when_it_reached_its_limit(plan, monkeypatch):
     monkeypatch.setattr(trial, "MAX_TRIES", 0)
     done = plan("location a app -inf: n1\nlocation b app -inf: n2\n", form="human")
@@ -118,17 +131,20 @@ def test_the_search_says_when_it_reached_its_limit(plan, monkeypatch):
     assert "reached its limit" in done.out
 
 
+@pytest.mark.real
 def test_renaming_a_resource_is_one_edit(plan):
     done = plan(CLUSTER.replace(" app ", " api ").replace(" app\n", " api\n"))
     assert done.causes == [([5], ["start api n2", "stop app n2"])]
     assert "may start before 'app' has stopped" in done.pacemaker["warnings"][0]["message"]
 
 
+@pytest.mark.real
 def test_a_resource_that_only_the_real_cluster_can_start_is_not_predicted(plan):
     old = f"{CLUSTER}location needs app rule -inf: not_defined ready\n"
     assert plan("pcs resource update app state=/run/other\n", old).code == 3
 
 
+@pytest.mark.real
 def test_an_old_file_in_maintenance_has_running_resources(plan):
     old = CLUSTER.replace("property ", "property maintenance-mode=true ")
     assert plan("pcs resource update app state=/run/other\n", old).code == 1
@@ -179,17 +195,20 @@ ip -4 addr show | awk '{ print $2 }' | sed -n 1p
 """
 
 
+@pytest.mark.real
 def test_what_is_not_understood_is_never_harmless(plan):
     done = plan("\n".join(["#!/bin/sh", *UNKNOWN, ""]), BUILT + "pcs resource create ip IPaddr2\n")
     assert (done.code, done.document["outcome"]) == (3, "incomplete")
     assert [UNKNOWN[one["line"] - 2] for one in done.pacemaker["unknown"]] == UNKNOWN
 
 
+@pytest.mark.real
 def test_commands_that_only_read_are_harmless(plan):
     done = plan(READING, name="a.sh")
     assert (done.code, done.pacemaker["unknown"], done.pacemaker["assumed"]) == (0, [], [])
 
 
+@pytest.mark.real
 def test_a_command_in_a_sentence_is_not_overlooked(plan):
     text = (
         "`pcs status`, `crm configure`\n\n```\npcs status\n```\n\nRun `pcs resource disable app`.\n"
@@ -197,6 +216,7 @@ def test_a_command_in_a_sentence_is_not_overlooked(plan):
     assert [one["line"] for one in plan(text, name="a.md").pacemaker["unknown"]] == [7]
 
 
+@pytest.mark.real
 def test_a_file_without_statements_is_not_harmless(plan):
     assert plan("# all gone\n", name="a.crm").document["outcome"] == "incomplete"
 
@@ -209,6 +229,7 @@ def test_a_script_is_not_reduced_to_its_commands_for_corosync(plan):
     assert (done.code, [one["line"] for one in done.pacemaker["unknown"]]) == (3, [3, 4])
 
 
+@pytest.mark.real
 def test_crm_resource_and_crm_attribute(plan):
     done = plan(
         "crm_resource --resource app --move --node n1\n"
@@ -226,6 +247,7 @@ def test_crm_resource_and_crm_attribute(plan):
     ]
 
 
+@pytest.mark.real
 def test_a_stale_copy_reverts_a_later_command_when_it_is_pushed(plan):
     create = "pcs resource create new ocf:pacemaker:Dummy"
     done = plan(f'f=$(mktemp)\npcs cluster cib > "$f"\n{create}\npcs cluster cib-push "$f"\n')
@@ -235,11 +257,13 @@ def test_a_stale_copy_reverts_a_later_command_when_it_is_pushed(plan):
     ]
 
 
+@pytest.mark.real
 def test_a_task_that_is_no_command_is_not_predicted(plan):
     tasks = "- command: pcs status\n- debug: msg=a\n- service: name=pacemaker state=restarted\n"
     assert [one["line"] for one in plan(tasks, name="a.yml").pacemaker["unknown"]] == [3]
 
 
+@pytest.mark.real
 def test_what_the_shell_would_reject(plan):
     said = {
         "pcs resource disable apq": "unknown resource 'apq'; did you mean 'app'?",
@@ -255,6 +279,7 @@ def test_what_the_shell_would_reject(plan):
         assert words in one["message"]
 
 
+@pytest.mark.real
 def test_nothing_is_run(plan):
     plan("#!/bin/sh\ntouch ran\npcs resource disable $(touch ran)\n")
     assert not Path("ran").exists()
@@ -267,6 +292,7 @@ def test_without_a_scheduler_nothing_is_harmless(plan, monkeypatch):
     assert "not installed" in done.out
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("form", "value"), [("human", "other-secret"), ("json", '"******"')])
 def test_passwords_are_not_printed(plan, form, value):
     done = plan(CLUSTER.replace("first-secret", value), form=form)
@@ -276,6 +302,7 @@ def test_passwords_are_not_printed(plan, form, value):
     assert ("the stars would be stored" in done.out) == ("*" in value)
 
 
+@pytest.mark.real
 def test_findings_and_the_loss_of_a_node(plan):
     change = "pcs constraint location site avoids n2\npcs property set stonith-enabled=false\n"
     done = plan(change, losses=True)
@@ -287,12 +314,14 @@ def test_findings_and_the_loss_of_a_node(plan):
     assert "FEN001" in {one["code"] for one in back.document["findings"]["removed"]}
 
 
+@pytest.mark.real
 def test_a_finding_that_only_grows_is_not_resolved(plan):
     found = plan("primitive other ocf:pacemaker:Dummy\n").document["findings"]
     assert "OPS001" in {one["code"] for one in found["added"]}
     assert found["removed"] == []
 
 
+@pytest.mark.real
 def test_markdown_keeps_hostile_values_as_text(plan):
     done = plan("pcs resource update app state='`|<img src=x>@all'\n", form="markdown")
     (row,) = (line for line in done.out.splitlines() if "<img" in line and line[0] == "|")

@@ -11,6 +11,7 @@ from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, TWO, coros
 TIED = "colocation c inf: site dbs:Promoted\norder o Mandatory: dbs:promote site:start\n"
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("more", "conf", "recorded"),
     [
@@ -36,6 +37,7 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
     assert used == [recorded] * 3
 
 
+@pytest.mark.real
 def test_the_scheduler_has_nothing_to_correct(monkeypatch):
     """A wrong digest would restart every resource: the verdict would be right, but slow."""
     monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)

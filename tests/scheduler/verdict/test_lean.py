@@ -47,6 +47,7 @@ def test_what_something_refers_to_stays() -> None:
     assert 'id="b-m"' not in after
 
 
+@pytest.mark.real
 def test_the_verdict_is_the_same_without_it(monkeypatch: pytest.MonkeyPatch) -> None:
     available.require()
     text = THREE + GROUP + DATABASE + FENCED + "location here site 50: bob\n"

@@ -101,6 +101,7 @@ def test_json_has_it_only_where_it_was_asked_for() -> None:
     assert second["unchecked"] == "no"
 
 
+@pytest.mark.real
 def test_the_option(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     available.require()
     from hadoctor.cli.check import run_check

@@ -19,6 +19,8 @@ from tests.scheduler.verdict.clusters import (
     without,
 )
 
+pytestmark = pytest.mark.real
+
 
 @pytest.mark.parametrize("nodes", [TWO, THREE], ids=["two nodes", "three nodes"])
 def test_a_sound_cluster_survives_every_loss(nodes: str) -> None:

@@ -71,12 +71,14 @@ APP = "primitive app Dummy params config={0}/app.conf data={0}/shared/data other
 APP += f"; {SHARED}; {HOME}"
 
 
+@pytest.mark.real
 def test_a_standby_lacks_the_shared_files(files):
     result = failover(files, APP, lambda: (files / "shared").rename(files / "unmounted"))
     assert [target[:2] for target in result.targets] == [("fs", "bob"), ("app", "bob")]
     assert result.works is True
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("name", "kind", "origin"),
     [("site.pem", NeedKind.FILE, "app.conf:1"), ("disk", NeedKind.DEVICE, "device")],
@@ -89,6 +91,7 @@ def test_what_only_the_standby_lacks(files, name, kind, origin):
     assert result.works is False
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["httpd", "configfile"])
 def test_the_cib_cannot_choose_what_root_runs(files, name):
     (files / "nginx").write_text("#!/bin/sh\necho unknown directive >&2; exit 1\n")
@@ -101,6 +104,7 @@ def test_the_cib_cannot_choose_what_root_runs(files, name):
     assert result.works is None
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("statement", "cause"),
     [
@@ -116,6 +120,7 @@ def test_a_resource_that_has_nowhere_to_go(tmp_path, statement, cause):
     assert cause is not OutageCause.OTHER or "uplink is" in lost.why
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(("score", "works"), [("1000", True), ("-1000", False)])
 def test_a_promotion(tmp_path, score, works):
     text = "primitive db pgsqlms; clone app db meta promotable=true; location l app role=Promoted 5: alice"
@@ -135,6 +140,7 @@ def test_a_port_in_use(used, wanted, blocks):
     assert BoundPort(used, 80).blocks(wanted, "80") is blocks
 
 
+@pytest.mark.real
 def test_a_port_that_the_standby_does_not_configure(files):
     """This process listens in place of the service."""
     program = Path("/proc/self/comm").read_text().strip()
@@ -151,6 +157,7 @@ def test_a_port_that_the_standby_does_not_configure(files):
     assert obstacle.need[:3] == (NeedKind.PORT, port, f"{files}/app.conf:1")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("line", "missing"),
     [
@@ -169,6 +176,7 @@ def test_an_address_that_the_standby_does_not_have(files, line, missing):
     assert [obstacle.need.name for obstacle in result.obstacles] == missing
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("name", ["tmpdir", "innodb-tmpdir", "innodb_log_group_home_dir"])
 def test_a_folder_that_the_server_does_not_create(files, name):
     (files / "work").mkdir()

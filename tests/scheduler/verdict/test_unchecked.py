@@ -38,6 +38,7 @@ def test_what_is_no_whole_configuration(text: str, why: str) -> None:
     assert why in asked(text).unchecked
 
 
+@pytest.mark.real
 def test_what_the_scheduler_cannot_read() -> None:
     available.require()
     text = """<cib validate-with="pacemaker-9.9" epoch="1"><configuration><crm_config>
@@ -53,6 +54,7 @@ def test_the_time_is_bounded() -> None:
         scheduler.version()
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("limits", "said"),
     [
@@ -71,6 +73,7 @@ def test_inherited_limits(limits, said):
     assert said in done.stdout, done.stderr
 
 
+@pytest.mark.real
 def test_nodes_that_there_is_no_time_for_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
     available.require()
     runs = iter([10.0] * 6 + [0.0] * 100)
@@ -80,6 +83,7 @@ def test_nodes_that_there_is_no_time_for_are_named(monkeypatch: pytest.MonkeyPat
     assert not verdict.losses[-1].survived
 
 
+@pytest.mark.real
 def test_a_name_that_is_no_xpath_is_no_danger() -> None:
     available.require()
     text = """<cib validate-with="pacemaker-3.0" epoch="1"><configuration><crm_config>
@@ -90,6 +94,7 @@ def test_a_name_that_is_no_xpath_is_no_danger() -> None:
     assert "crm_simulate" in asked(text, name="cib.xml").unchecked
 
 
+@pytest.mark.real
 def test_nothing_of_it_stays_and_nobody_else_is_asked(tmp_path: Path) -> None:
     """The scheduler starts no program and does not connect to a cluster."""
     available.require()
@@ -124,6 +129,7 @@ def test_nothing_of_it_stays_and_nobody_else_is_asked(tmp_path: Path) -> None:
     assert not os.path.exists("/tmp/pwned")
 
 
+@pytest.mark.real
 def test_another_user_can_ask_as_well(tmp_path: Path) -> None:
     available.require()
     if os.geteuid() != 0 or shutil.which("setpriv") is None:
@@ -143,6 +149,7 @@ def test_another_user_can_ask_as_well(tmp_path: Path) -> None:
     assert done.returncode == 0
 
 
+@pytest.mark.real
 def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     available.require()
     from hadoctor.collect.inputs.files import from_bytes
@@ -158,6 +165,7 @@ def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     assert not simulate_losses(given).unchecked
 
 
+@pytest.mark.real
 def test_resources_that_must_all_stay_apart(monkeypatch):
     available.require()
     monkeypatch.setattr(survive, "SHORT_TIMEOUT", 0.5)

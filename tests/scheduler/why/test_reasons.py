@@ -6,6 +6,8 @@ from hadoctor.report.why import lines
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.why.clusters import FENCED, FIXTURES, WEB, ask, cib, commands, facts
 
+pytestmark = pytest.mark.real
+
 DB = "primitive db ocf:pacemaker:Dummy op monitor interval=10s"
 PG = (
     "primitive pg ocf:pacemaker:Stateful op monitor interval=10s role=Promoted"

@@ -9,13 +9,15 @@ from xml.etree import ElementTree
 import pytest
 
 from hadoctor.facts.node.shell import Shell
-from tests.extent import EVERYTHING, EXPLORE, rounds
+from tests.generated import rounds
 from tests.scheduler.plan.planning import plan  # noqa: F401 a fixture
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.why.clusters import ask, cib, commands, places, typed
 from tests.stacks.stack import HOST
 
-EXAMPLES = EXPLORE or 3
+pytestmark = pytest.mark.real
+
+EXAMPLES = rounds(3)
 META = ("target-role=Stopped", "is-managed=false", "maintenance=true")
 
 
@@ -100,8 +102,6 @@ def clean_up(path, command):
 
 @pytest.mark.parametrize("seed", range(EXAMPLES))
 def test_with_the_real_shells(seed, tmp_path, each_stack):
-    if seed and each_stack != HOST and not (EVERYTHING or EXPLORE):
-        pytest.skip("only with LAB=all")
     path = stopped(seed, tmp_path)
     answer = ask(path, "r0", shell=list(Shell)[seed % 3])
     assert answer.topics, answer
@@ -113,7 +113,7 @@ def test_with_the_real_shells(seed, tmp_path, each_stack):
     assert places(path).get("r0"), commands(answer)
 
 
-@pytest.mark.parametrize("seed", range(EXAMPLES, EXAMPLES + (EXPLORE or rounds(2, with_all=3))))
+@pytest.mark.parametrize("seed", range(EXAMPLES, EXAMPLES + rounds(2)))
 def test_with_the_models_of_the_shells(seed, tmp_path, plan):  # noqa: F811 pytest passes fixtures by name
     """`hadoctor plan` applies the commands, and asks the scheduler."""
     path = stopped(seed, tmp_path)

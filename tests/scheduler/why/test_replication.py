@@ -14,6 +14,8 @@ from tests.scheduler.verdict import available
 from tests.scheduler.why.clusters import cib, places, typed
 from tests.stacks.stack import HOST
 
+pytestmark = pytest.mark.real
+
 ADDRESS = "primitive vip Dummy; colocation with-db inf: vip dbs:Promoted; rsc_defaults resource-stickiness=10"
 PGSQL = "pgsql params rep_mode=sync tmpdir=/srv/tmp"
 LOCKED = "My data may be inconsistent. You have to remove /srv/tmp/PGSQL.lock file to force start."

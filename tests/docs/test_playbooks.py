@@ -1,0 +1,39 @@
+"""The playbooks of the manual, as far as they can be tried without a cluster."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from tests import required
+
+from .pages import ROOT
+
+PLAYBOOKS = ROOT / "packaging/ansible"
+
+
+def test_the_manual_shows_the_rolling_update() -> None:
+    playbook = (PLAYBOOKS / "rolling-update.yml").read_text()
+    assert f"```yaml\n{playbook}```" in (ROOT / "docs/maintenance.md").read_text()
+
+
+@pytest.mark.real
+def test_a_template_in_a_finding_stays_text(tmp_path) -> None:
+    required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
+    program = tmp_path / "hadoctor"
+    program.write_text("#!/bin/sh\necho 'HADOCTOR WARNING - {{ 6 * 7 }} | errors=0'; exit 1\n")
+    program.chmod(0o755)
+    options = {"hadoctor_command": str(program), "hadoctor_reports": str(tmp_path), "cluster": "c"}
+    folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
+    subprocess.run(
+        ["ansible-playbook", "-i", "n1,", "-e", json.dumps(options), PLAYBOOKS / "diagnose.yml"],
+        env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", **folders},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        check=True,
+    )
+    assert (tmp_path / "summary.txt").read_text() == "c: WARNING - (( 6 * 7 ))\n"

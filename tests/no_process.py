@@ -1,0 +1,28 @@
+"""Keeps `make quick` true to its promise: a test without the mark `real` or `lab` starts no process."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from collections.abc import Generator
+from typing import NoReturn
+
+import pytest
+
+
+def _refuse(*_: object, **__: object) -> NoReturn:
+    pytest.fail("this test starts a process, so it needs the mark `real`")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
+    with pytest.MonkeyPatch.context() as patch:
+        if not any(map(item.get_closest_marker, ("real", "lab"))):
+            patch.setattr(subprocess.Popen, "_execute_child", _refuse)
+            for name in ("fork", "forkpty", "posix_spawn", "system"):
+                patch.setattr(os, name, _refuse)
+        return (yield)
+
+
+# The test's fixtures count too. Their teardown does not, as it includes those of earlier tests.
+pytest_runtest_setup = pytest_runtest_call
