@@ -124,7 +124,7 @@ RESOURCES = (
         "switched-off-by-the-cluster",
         "stonith_admin --fence n2",
         "RUN029",
-        "the cluster has fenced n2 (off",
+        "n2 was fenced because stonith_admin on n1 requested it",
         PACEMAKER,
     ),
     Silent(
