@@ -16,13 +16,11 @@ from tests.stacks.stack import STACKS
 
 LAB = "tests/lab/"
 LONGEST = """
-    lab/test_no_harm lab/test_services lab/test_chaos lab/test_account
-    lab/test_generate lab/test_drill lab/test_repairs_full lab/test_quorum_device lab/test_history
-    lab/test_from_outside lab/test_answers lab/test_procedure lab/test_faults.py
-    lab/test_manual lab/test_old_nodes
-    lab/test_faults_ lab/test_silent_failures lab/test_lab.py lab/test_plan.py lab/test_packages
-    lab/test_distribute lab/test_repairs lab/test_differences lab/test_cluster_causes
-    lab/test_saved_nodes lab/test_boot_firewall lab/test_playbook lab/test_all_clear lab/test_sbd
+    lab/test_tutorial lab/test_plan_stop lab/test_from_outside lab/test_no_harm lab/test_services
+    lab/test_both_ways lab/test_procedure lab/test_account lab/test_cluster_causes lab/test_guards
+    lab/test_rollouts lab/test_chaos lab/test_silent_failures lab/test_faults.py lab/test_drill
+    lab/test_repairs lab/test_rolling_update lab/test_generate lab/test_quorum_device
+    lab/test_history lab/test_manual lab/test_plan lab/test_faults_ lab/test_lab.py
     generate/test_workloads_real packages/ test_packaging daemon/test_oracle differential/
     collect/remote/
     pcs/test_parity pcs/test_convert pcs/test_resources_ pcs/test_constraints_
