@@ -170,6 +170,7 @@ class FakeCluster:
     def __post_init__(self):
         self.faults = [Fault(item) if isinstance(item, Job) else item for item in self.faults]
         self.access = NodeAccess(lambda name: name, dict.fromkeys(NODES), {})
+        self.locked_access = NodeAccess(*self.access)
         self.orders, self.locks, self.reasons, self.approvals, self.judged = [], [], [], [], []
         self.applied, self.rolled_back, self.damage = [], [], []
 
@@ -177,18 +178,18 @@ class FakeCluster:
     def operations(self):
         return Operations(
             lock=lambda results, here: FakeSessions(self, results, here),
-            poll=lambda _access, _names: SimpleNamespace(in_transition=self.is_reacting),
-            is_reacting=lambda _repair, _facts, _world: self.is_reacting,
+            poll=self._poll,
+            is_reacting=self._is_reacting,
             gate=self._gate,
             baseline=self._baseline,
             read_journal=lambda connection: connection.read_journal(),
             read_history=lambda _: RepairHistory(
                 {}, self.runs, dict.fromkeys(self.unlockable, "?")
             ),
-            read_runs=lambda _: self.runs,
+            read_runs=lambda sessions: self.runs if sessions.is_open else (),
             run_rollout=self._run_rollout,
             resume_run=self._resume_run,
-            predict_undo=lambda _run, _sessions: self.prediction,
+            predict_undo=self._predict_undo,
             undo_run=self._undo_run,
         )
 
@@ -231,6 +232,22 @@ class FakeCluster:
             self.damage += fault.scars
         return answer, "" if answer is usual else f"cannot {verb}"
 
+    def _poll(self, access, names):
+        assert access is self.locked_access
+        assert tuple(names) == NODES
+        return SimpleNamespace(in_transition=self.is_reacting)
+
+    def _is_reacting(self, work, facts, world):
+        (job,) = (fault.job for fault in self.faults if fault.job.work == work)
+        assert world == job.node
+        assert facts is not None
+        return self.is_reacting
+
+    def _predict_undo(self, run, sessions):
+        assert run in self.runs
+        assert sessions.is_open
+        return self.prediction
+
     def _gate(self, access, names):
         assert access.routes.keys() >= {*names} != set()
 
@@ -240,8 +257,9 @@ class FakeCluster:
 
         return SimpleNamespace(undo=judge, predict_remainder=judge)
 
-    def _baseline(self, access, _notify):
-        assert access is self.access
+    def _baseline(self, access, notify):
+        assert access is self.locked_access
+        assert callable(notify)
 
         def present():
             return [*self.damage, *(loss for fault in self.applied for loss in fault.losses)]
@@ -267,14 +285,16 @@ class FakeCluster:
             state, _ = self.order(verb, fault, usual)
         return RunOutcome(f"id-{title}", state, why)
 
-    def _resume_run(self, run, sessions, accepted, _notify):
+    def _resume_run(self, run, sessions, accepted, notify):
         assert sessions.is_open
+        notify("restarting")
         self.approvals.append(accepted)
         goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
         return RunOutcome(run.identity, *self.finish(f"resume {run.identity}", goal))
 
-    def _undo_run(self, run, sessions, accepted, _notify):
+    def _undo_run(self, run, sessions, accepted, notify):
         assert sessions.is_open
+        notify("restarting")
         self.approvals.append(accepted)
         return RunOutcome(run.identity, *self.finish(f"undo {run.identity}", RunState.UNDONE))
 
@@ -309,6 +329,8 @@ class FakeSession:
         return self._order("roll back", Status.UNDONE)
 
     def undo_commands(self, identity):
+        if self._name in self._cluster.silent:
+            raise LostError(ConnectionFailure.LOST, "the connection has ended")
         return (("undo", identity),)
 
     def undo(self, identity):
@@ -326,7 +348,7 @@ class FakeSessions(Sessions):
         names = ["n1"] if here else [result.name for result in results]
         cluster.locks += names
         cluster.at_lock()
-        self.access, self.is_open = cluster.access, True
+        self.access, self.is_open = cluster.locked_access, True
         self._failed = {name: "no answer" for name in names if name in cluster.unlockable}
         self._nodes = {
             name: FakeSession(cluster, name) for name in names if name not in self._failed
@@ -343,6 +365,7 @@ class FakePlanner:
 
     def __init__(self, cluster, scope):
         self._cluster, self.scope, self.installed = cluster, scope, []
+        self.accesses, self.reports = [], []
         self.diagnose_again()
 
     def diagnose_again(self):
@@ -351,7 +374,8 @@ class FakePlanner:
     def access(self):
         return nullcontext(self._cluster.access)
 
-    def report_on(self, _node):
+    def report_on(self, node):
+        self.reports.append(node)
         return self.diagnosis.report
 
     def hosts(self):
@@ -362,7 +386,7 @@ class FakePlanner:
         return {}
 
     def plan(self, access, scope=None):
-        assert access is self._cluster.access
+        self.accesses.append(access)
         return RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()}).within(
             scope or self.scope
         )

@@ -11,10 +11,12 @@ from hadoctor.cli import repair as repair_command
 from hadoctor.cli import repair_conclusion
 from hadoctor.cli import undo as undo_command
 from hadoctor.cli.exit import Exit
+from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import RunState
+from hadoctor.repair.status import refuse_any
 from hadoctor.repair.step import Disruption, Status
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
@@ -46,9 +48,12 @@ STOP = "--fix-cluster --allow failover"
 @pytest.fixture
 def diagnose(monkeypatch):
     def run(cluster, options, typed=None, **how):
-        monkeypatch.setattr(
-            repair_command, "make_planner", lambda _, scope, *__: FakePlanner(cluster, scope)
-        )
+        def make_planner(parsed, scope, on, dialogue):
+            assert parsed.select == dialogue.report_options.select
+            assert on == (["n1"] if "--on n1" in options else [])
+            return FakePlanner(cluster, scope)
+
+        monkeypatch.setattr(repair_command, "make_planner", make_planner)
         monkeypatch.setattr(repair_command, "LIVE", cluster.operations)
         monkeypatch.setattr(repair_conclusion, "possible_repairs", lambda _: None)
         return run_command(f"diagnose --no-config --color never {options}", typed, **how)
@@ -200,6 +205,42 @@ def test_an_interrupted_repair_is_reported_as_it_is(diagnose, state, said, not_s
     assert done.returncode == (Exit.CLEAN if state is EntryState.UNDONE else Exit.UNDONE)
 
 
+@table(
+    "options, orders, said, code",
+    {
+        "a dry run": ("--dry-run", [], "to undo it: hadoctor undo --all old", Exit.CLEAN),
+        "not allowed": ("--yes", [], "needs --allow reload", Exit.UNDONE),
+        "allowed": ("--yes --allow reload", ["resume old"], "interrupted: old …", Exit.CLEAN),
+    },
+)
+def test_an_interrupted_rollout(diagnose, options, orders, said, code):
+    cluster = FakeCluster(runs=(stored_run(identity="old"),))
+    done = diagnose(cluster, f"--fix-cluster {options}")
+    assert (cluster.orders, done.returncode) == (orders, code)
+    assert "1. finish what was interrupted: old" in done.stdout
+    assert said in done.stdout
+
+
+def test_a_refusal_after_a_repair_does_not_deny_the_repair(diagnose, monkeypatch):
+    cluster, plan = FakeCluster([repair()]), FakePlanner.plan
+
+    def plan_until_applied(planner, access):
+        refuse_any("n2 no longer answers" for _ in cluster.applied)
+        return plan(planner, access)
+
+    monkeypatch.setattr(FakePlanner, "plan", plan_until_applied)
+    done = diagnose(cluster, "--fix-cluster --yes")
+    assert (cluster.orders, done.returncode) == (APPLIED, Exit.INPUT)
+    assert "nothing more was changed" in done.stderr
+
+
+@pytest.mark.parametrize("helps", [True, False])
+def test_an_output_file_has_the_last_diagnosis(diagnose, tmp_path, helps):
+    path = tmp_path / "after.json"
+    diagnose(FakeCluster([Fault(repair(), helps)]), f"--fix --yes --output json={path}")
+    assert bool(json.loads(path.read_text())["findings"]) == (not helps)
+
+
 def test_the_question_comes_after_the_plan_and_names_the_intent(diagnose):
     done = diagnose(FakeCluster([DELIBERATE]), "--fix-cluster", "n\n")
     assert done.stdout.index("$ do a") < done.stdout.index("on n1: a (root set it)? [y/N]")
@@ -217,7 +258,12 @@ def undo(monkeypatch):
         silent = [Unreachable(name, ConnectionFailure.OFF, "no answer") for name in cluster.silent]
         results = [node_result(name) for name in NODES if name not in cluster.silent]
         survey = SimpleNamespace(node_results=results, unreachable=silent)
-        monkeypatch.setattr(undo_command, "poll_all_nodes", lambda *_, **__: survey)
+
+        def poll_all_nodes(on, *, poll):
+            assert (on, poll) == (["n1"] if "--on n1" in options else [], probe_configurations)
+            return survey
+
+        monkeypatch.setattr(undo_command, "poll_all_nodes", poll_all_nodes)
         monkeypatch.setattr(undo_command, "with_installed", lambda targets: targets)
         monkeypatch.setattr(undo_command, "Store", lambda: SimpleNamespace(records=dict))
         monkeypatch.setattr(undo_command, "LIVE", cluster.operations)
@@ -270,6 +316,32 @@ def test_an_undo(undo, state, options, typed, orders, code):
     done = undo(cluster, options, typed)
     assert (cluster.orders, done.returncode) == (orders, code)
     assert ("undone: " in done.stdout) == (code == Exit.CLEAN)
+
+
+@pytest.mark.parametrize("nodes", ["--all", "--on n1"])
+def test_an_unknown_id_leads_to_the_list_of_the_same_nodes(undo, nodes):
+    assert f"hadoctor undo {nodes} --list" in undo(FakeCluster(), f"{nodes} --yes {OLD}").stderr
+
+
+@table(
+    "state, said",
+    {
+        "undone": (REPAIRS, f"undone: repair {NEW}"),
+        "undone before": (
+            {"journals": {"n1": [listed_entry(NEW, EntryState.UNDONE)]}},
+            "already undone",
+        ),
+        "partly undone": (REPAIRS | {"why": "sbd runs"}, "not undone: sbd runs"),
+        "stuck": (
+            REPAIRS | {"answer": Status.STUCK, "why": "edited"},
+            "could not be undone: edited",
+        ),
+        "lost": (REPAIRS | {"answer": Status.LOST, "why": "timeout"}, "n1: timeout"),
+    },
+)
+def test_an_undo_says_how_it_has_ended(undo, state, said):
+    done = undo(FakeCluster(**state), NEW)
+    assert said in done.stdout + done.stderr
 
 
 def test_an_undo_reports_the_harm_that_it_has_done(undo):

@@ -13,6 +13,14 @@ from hadoctor.repair.health import Approval
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import (
+    COROSYNC,
+    DEVICE,
+    PACEMAKER,
+    InMaintenance,
+    Rollout,
+    WhileStopped,
+)
 from hadoctor.repair.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
@@ -227,6 +235,20 @@ def test_a_refusal_says_what_is_missing(job, why):
 )
 def test_a_stop_of_all_nodes_needs_the_name_of_the_cluster(consent, answers, expected):
     assert orders(rollout("a", FAILOVER, stops=NODES), consent, *answers) == expected
+
+
+@table(
+    "nodes, unit, expected",
+    {
+        "Pacemaker on all nodes": (NODES, PACEMAKER, []),
+        "corosync on all nodes": (NODES, COROSYNC, []),
+        "the quorum device on all nodes": (NODES, DEVICE, APPLIED),
+        "Pacemaker on one node": (("n2",), PACEMAKER, APPLIED),
+    },
+)
+def test_what_counts_as_a_stop_of_the_cluster(nodes, unit, expected):
+    work = Rollout(NODES, (InMaintenance((WhileStopped(nodes, (unit,)),)),), NONE)
+    assert orders(rollout()._replace(work=work), Consent(yes=True)) == expected
 
 
 def stop_consent(cluster_names, option):

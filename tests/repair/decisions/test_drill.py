@@ -19,6 +19,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair import drill, drill_start
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.drill import DrillOutcome, DrillPreview
+from hadoctor.repair.journal import EntryState
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.simulate import SchedulerError
@@ -47,6 +48,7 @@ class Scene(AbstractContextManager):
         self.cib, self.quorum, self.fencing = CIB.encode(), QuorumState(quorate=True), ()
         self.findings, self.preview, self.replica_risks = (), {}, ([], [])
         self.recovered, self.outcome, self.failing = (), {}, {}
+        self.nodes = NODES
         vars(self).update(changes)
         self.plans, self.is_locked = [], False
 
@@ -56,10 +58,14 @@ class Scene(AbstractContextManager):
             ResourceState(f"ip{number}", "ocf:heartbeat:IPaddr2", "Started", (node,))
             for number, node in enumerate(self.ips_on)
         )
-        return ClusterState("n1", nodes=NODES, resources=tuple(ips))
+        return ClusterState("n1", nodes=self.nodes, resources=tuple(ips))
 
     def pacemaker_status(self, _world):
         return self.failing.get("status") or PacemakerStatus(self.cluster, self.controller)
+
+    def collector(self, options):
+        self.findings = [found for found in self.findings if found.code not in options.ignore]
+        return self
 
     def poll(self, **_):
         facts = {
@@ -88,7 +94,8 @@ class Scene(AbstractContextManager):
     def __exit__(self, *_):
         self.is_locked = False
 
-    def run_drill(self, _world, session, plan, _notify):
+    def run_drill(self, _world, session, plan, notify):
+        notify(f"{plan.node} is on standby")
         assert session.is_locked
         assert plan.expected.program == f"preview of {plan.node}"
         self.plans.append(plan)
@@ -98,7 +105,7 @@ class Scene(AbstractContextManager):
 @pytest.fixture
 def run(monkeypatch):
     def run_drill(scene, options, typed=None, **how):
-        monkeypatch.setattr(observe, "Collector", lambda _: scene)
+        monkeypatch.setattr(observe, "Collector", scene.collector)
         monkeypatch.setattr(drill_start, "pacemaker_status", scene.pacemaker_status)
         monkeypatch.setattr(drill_start, "live_cib", lambda _: scene.cib)
         monkeypatch.setattr(drill_start, "NodeSession", scene.lock)
@@ -158,6 +165,7 @@ def test_the_choice_of_the_node(run, ips_on, argument, on_standby):
         "this node is unknown": ({"runs_on": Unknown("no answer")}, "no answer"),
         "the scheduler fails": ({"failing": {"scheduler": SchedulerError("crash")}}, "crash"),
         "a transition": ({"controller": "S_TRANSITION_ENGINE"}, "S_TRANSITION_ENGINE"),
+        "no other node": ({"nodes": NODES[1:]}, "no node could take over"),
         "no quorum": ({"quorum": QuorumState(quorate=False)}, "no quorum"),
         "fencing": ({"fencing": (FenceEvent("n3", "off", "pending"),)}, "fencing of 'n3'"),
         "no end": ({"preview": {"settles": False}}, "would not settle"),
@@ -165,6 +173,10 @@ def test_the_choice_of_the_node(run, ips_on, argument, on_standby):
         "the gate objects": ({"replica_risks": (["n1 would be fenced"], [])}, "would be fenced"),
         "another run has the lock": ({"failing": {"lock": RefusedError("locked")}}, "locked"),
         "an interrupted repair": ({"recovered": (journal_entry("x"),)}, "rollback failed"),
+        "it was rolled back": (
+            {"recovered": (journal_entry("x", EntryState.UNDONE),)},
+            "rolled back",
+        ),
     },
 )
 def test_no_option_overrides_a_refusal(run, changes, why):
@@ -204,6 +216,11 @@ def test_the_outcome_decides_the_exit_code(run, outcome, code):
     _, done = run(Scene(outcome=outcome), "--yes --format json")
     passed = None if "refused" in outcome else not outcome
     assert (done.returncode, json.loads(done.stdout)["passed"]) == (code, passed)
+
+
+@table("ignored, on_standby", {"that error": ("RUN002", "n2"), "another rule": ("RUN001", "")})
+def test_ignore_overrides_an_error(run, ignored, on_standby):
+    assert run(Scene(findings=[finding("RUN002")]), f"--yes --ignore {ignored}")[0] == on_standby
 
 
 def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):

@@ -37,7 +37,7 @@ EACH_CHANGE = pytest.mark.parametrize("job", [repair(), rollout()], ids=["repair
 
 
 def job_run(cluster, job, operator=None, scope=Scope.CLUSTER):
-    planner = FakePlanner(cluster, scope)
+    planner = cluster.planner = FakePlanner(cluster, scope)
     here = cluster.access if scope is Scope.NODE else None
     sessions = FakeSessions(cluster, planner.diagnosis.snapshots.node_results, here)
     return JobRun(job, sessions, planner, operator or FakeOperator(), cluster.operations)
@@ -102,6 +102,7 @@ def test_a_job_is_kept_only_if_it_helps(job, helps):
     assert result.verified == helps
     assert ("still" in result.why) == (not helps)
     assert (result.identity, result.worse, result.interrupted) == ("id-a", (), False)
+    assert set(cluster.planner.reports) == {job.node}
     # The node records the reason, so that the repair is not offered first again.
     assert cluster.reasons == ([result.why] if job.node else [])
 
@@ -125,6 +126,19 @@ def test_a_new_error_causes_a_rollback_but_an_old_one_does_not(job):
 )
 def test_an_open_firewall_may_reveal_errors(cured, helps, new_error, expected):
     assert carry_out(Fault(repair(code=cured), helps, new_error=new_error))[0].orders == expected
+
+
+@table(
+    "joining, new_error, expected",
+    {
+        "a joining node brings a faulty CIB": (["n2"], "RES001", KEPT),
+        "a joining node breaks the running cluster": (["n2"], "RUN002", ROLLED_BACK),
+        "the CIB is faulty although nobody joins": ([], "RES001", ROLLED_BACK),
+    },
+)
+def test_a_joining_node_may_reveal_errors(joining, new_error, expected):
+    job = rollout(prediction=Prediction(joining=frozenset(joining)))
+    assert carry_out(Fault(job, new_error=new_error))[0].orders == expected
 
 
 @EACH_CHANGE
@@ -328,6 +342,7 @@ def test_the_verification_waits_while_the_cluster_reacts(job, limit, is_reacting
     _, result = carry_out(Fault(job), is_reacting=is_reacting)
     assert result.verified
     assert (clock.elapsed >= limit) == is_reacting
+    assert clock.elapsed < limit + 15
 
 
 @table(

@@ -66,6 +66,27 @@ def test_a_healthy_cluster_is_left_alone(scope):
     assert outcome.first_plan is not None
 
 
+@table(
+    "scope, is_locked",
+    {
+        "the cluster": (Scope.CLUSTER, True),
+        "files, as not all nodes are locked": (Scope.FILES, False),
+    },
+)
+def test_through_which_connections_the_next_plan_is_made(scope, is_locked):
+    """Those of a lock see each change, whereas the others read the state only once."""
+    cluster = FakeCluster([transfer()])
+    run_loop(cluster, scope)
+    assert cluster.planner.accesses[-1] is (cluster.locked_access if is_locked else cluster.access)
+
+
+def test_a_failed_rollout_is_followed_by_a_new_diagnosis():
+    cluster = FakeCluster(runs=(stored_run(),), answer=RunState.STUCK)
+    cluster.at_lock = lambda: cluster.faults.append(Fault(A))
+    run_loop(cluster, Scope.CLUSTER)
+    assert [found.code for found in cluster.planner.diagnosis.report.findings] == [A.cures[0].code]
+
+
 def test_a_job_may_reveal_the_next_one():
     cluster, operator = FakeCluster([A, Fault(B, after="a")]), FakeOperator()
     outcome = run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)

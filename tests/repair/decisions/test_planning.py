@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
 
 from hadoctor.cli import repair as repair_command
-from hadoctor.cli.options import Options
+from hadoctor.cli.options import Options, parse_targets
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity
 from hadoctor.repair import planning
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Proposal, Version, Winner
+from hadoctor.repair.distribute import LiveHost, Proposal, Version, Winner
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.prediction import Prediction
@@ -30,34 +33,43 @@ from .fakes import NODES, finding, member, node_result, repair, rollout, transfe
 
 ACCESS = NodeAccess(lambda name: name, dict.fromkeys(NODES), {})
 HARMLESS, RESTART = repair("a").work, repair("b", Disruption.RESTART).work
+OPENING = repair("open", code="FW001").work
 PROCEDURE = Procedure("c", rollout("c").cures, "", (), rollouts=(rollout("c").work,))
-CODES = ("SEC003", "PCM005", "RUN002", "CLU001", "CLU002")
+CODES = ("SEC003", "PCM005", "RUN002", "CLU001", "CLU002", "FW001", "FEN008", "RES022")
+SETTINGS = Settings()
+UPGRADE = ("debian13",)
+
+
+def live_hosts():
+    return [LiveHost(name, member(name).facts, DEFAULTS.corosync, (3, 11)) for name in NODES]
 
 
 class Scene:
     """Stands in for the collectors, the planners of the nodes, and the gate. SEC003 is cured by HARMLESS,
-    PCM005 by RESTART and RUN002 by PROCEDURE."""
+    PCM005 and FEN008 by RESTART, FW001 by OPENING, and RUN002 by PROCEDURE."""
 
     def __init__(self, monkeypatch):
         self.findings = [finding(code)._replace(on=("n2",)) for code in CODES[:3]]
-        self.files, self.busy_polls, self.polls, self.objections = (), 0, 0, ()
-        self.lost_at_planning = ()
-        gate = SimpleNamespace(repair=self._predict, rollout=self._predict)
-        gate.predict_printed = self._predict
-        monkeypatch.setattr(repair_command, "Collector", self._collector)
+        self.files, self.objections, self.upgrade = (), (), None
+        self.busy_polls, self.polls, self.lost_at_planning, self.running_nodes = 0, [], (), []
+        self.asked = {}
+        """The latest arguments that a test may want to see, by name."""
+        monkeypatch.setattr(repair_command, "Collector", partial(FakeCollector, self))
         for name, fake in {
-            "Gate": lambda *_: gate,
-            "local_gate": lambda *_: gate,
+            "Gate": self._gate,
+            "local_gate": lambda access, name, _running: self._gate(access, [name]),
             "poll": self._poll,
-            "proposals": lambda *_, **__: self.files,
+            "running_nodes": lambda _results, _unreachable: self.running_nodes,
+            "proposals": self._proposals,
             "plan_remote_node": self._plan_remote_node,
-            "plan_node": lambda report, *rest: self._plan(filter(rest[-1], report.findings)),
+            "plan_node": self._plan_node,
             "defer_failed_here": lambda plan, _journal: plan,
-            "sort_by_urgency": lambda plan, *_, **__: plan,
-            "diagnose": lambda snapshots, *_: SimpleNamespace(report=snapshots.members[0].name),
+            "sort_by_urgency": self._sort_by_urgency,
+            "diagnose": self._diagnose_alone,
+            "with_upgrade": self._with_upgrade,
         }.items():
             monkeypatch.setattr(planning, name, fake)
-        monkeypatch.setattr(planning.wanted, "cluster_procedures", lambda *_: ())
+        monkeypatch.setattr(planning.wanted, "cluster_procedures", self._cluster_procedures)
 
     def planner(self, scope, **fields):
         options = Options(**fields)
@@ -66,41 +78,92 @@ class Scene:
     def jobs(self, scope, **options):
         return [(job.title, job.node) for job in self.planner(scope, **options).plan(ACCESS).jobs]
 
-    def _collector(self, options, on=None):
-        codes = options.select or CODES
+    def _gate(self, access, names):
+        assert access is ACCESS
+        assert "n1" in names
 
-        def diagnose(snapshots):
-            found = tuple(reported for reported in self.findings if reported.code in codes)
-            causes = tuple(Cause(item) for item in found if item.severity > Severity.INFO)
-            report = Report("", DEFAULTS, (), found, (), (), 0, 0, ())._replace(causes=causes)
-            return Diagnosis(report, snapshots)
+        def predict(*arguments):
+            assert None not in arguments
+            return Prediction(objections=self.objections)
 
-        def poll(*_, **__):
-            self.polls += 1
-            if on is None:
-                return diagnose(Snapshots((member("n1"),)))
-            results = [*map(node_result, NODES)]
-            return diagnose(Snapshots(tuple(map(member, NODES)), node_results=results))
+        return SimpleNamespace(repair=predict, rollout=predict, predict_printed=predict)
 
-        rules = SimpleNamespace(names=lambda _: [(code, "") for code in codes], load=dict)
-        return SimpleNamespace(
-            rules=rules, settings=None, poll=poll, poll_again=poll, diagnose=diagnose
-        )
-
-    def _predict(self, *_):
-        return Prediction(objections=self.objections)
-
-    def _poll(self, *_):
+    def _poll(self, access, names):
+        assert (access, tuple(names)) == (ACCESS, NODES)
         self.busy_polls -= 1
         return SimpleNamespace(in_transition=self.busy_polls >= 0)
 
-    def _plan_remote_node(self, result, _targets, codes, *_, **__):
+    def _proposals(self, hosts, *, everywhere):
+        assert hosts == live_hosts()
+        self.asked["everywhere"] = everywhere
+        return self.files
+
+    def _cluster_procedures(self, copies, hosts, findings, selected):
+        assert hosts == live_hosts()
+        assert set(selected) <= set(CODES)
+        self.asked |= {"copies": copies, "findings": [reported.code for reported in findings]}
+        return ()
+
+    def _plan_remote_node(self, result, targets, codes, rules, settings, *, selected, upgrade_to):
+        assert (targets, rules.codes, settings) == (DEFAULTS, CODES, SETTINGS)
+        self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
 
+    def _plan_node(self, report, facts, world, targets, is_shown):
+        assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULTS)
+        return self._plan(filter(is_shown, report.findings))
+
+    def _sort_by_urgency(self, plan, report, *, selected):
+        assert isinstance(report, Report)
+        self.asked["selected"] = selected
+        return plan
+
+    def _diagnose_alone(self, snapshots, rules, settings):
+        assert (rules.codes, settings) == (CODES, SETTINGS)
+        return SimpleNamespace(report=snapshots.members[0].name)
+
+    def _with_upgrade(self, report, targets, rules, settings):
+        assert (rules.codes, settings) == (CODES, SETTINGS)
+        return report, targets
+
     def _plan(self, findings):
+        cures = {"SEC003": HARMLESS, "PCM005": RESTART, "FEN008": RESTART, "FW001": OPENING}
         codes = {reported.code for reported in findings}
-        repairs = tuple(work for work in (HARMLESS, RESTART) if work.cures[0].code in codes)
+        repairs = tuple(work for code, work in cures.items() if code in codes)
         return Plan(repairs, (PROCEDURE,) if "RUN002" in codes else ())
+
+
+class FakeCollector:
+    settings = SETTINGS
+
+    def __init__(self, scene, options, on=None):
+        self._scene, self.on, self.codes, self.rules = scene, on, options.select or CODES, self
+
+    def names(self, kind):
+        return [(code, "") for code in self.codes if kind in SCOPES]
+
+    def load(self, *, peers):
+        assert peers is False
+
+    def poll(self, *, progress=False):
+        return self._collect("first" if progress else "anew")
+
+    def poll_again(self, earlier):
+        assert earlier.snapshots.node_results
+        return self._collect(f"by known routes from {self.on}")
+
+    def _collect(self, how):
+        self._scene.polls.append(how)
+        if self.on is None:
+            return self.diagnose(Snapshots((member("n1"),)))
+        results = [*map(node_result, NODES)]
+        return self.diagnose(Snapshots(tuple(map(member, NODES)), node_results=results))
+
+    def diagnose(self, snapshots):
+        found = tuple(reported for reported in self._scene.findings if reported.code in self.codes)
+        causes = tuple(Cause(item) for item in found if item.severity > Severity.INFO)
+        report = Report("", DEFAULTS, (), found, (), (), 0, 0, ())
+        return Diagnosis(report._replace(causes=causes, upgrade=self._scene.upgrade), snapshots)
 
 
 @pytest.fixture
@@ -153,7 +216,7 @@ def test_a_repair_to_which_the_gate_objects_is_not_a_job(scene, scope):
     },
 )
 def test_only_selected_rules_are_repaired(scene, scope, select, expected):
-    scene.files = (KEY,)
+    scene.files = (KEY,) if scope is Scope.FILES else ()
     assert scene.jobs(scope, select=(select,)) == expected
 
 
@@ -184,7 +247,7 @@ def test_a_busy_cluster_is_diagnosed_again_when_it_is_idle(scene, scope, busy_po
     planner = scene.planner(scope)
     scene.busy_polls, scene.findings = busy_polls, []
     assert bool(planner.plan(ACCESS).jobs) == (not busy_polls)
-    assert (scene.busy_polls, scene.polls) == (-1, 2 if busy_polls else 1)
+    assert (scene.busy_polls, len(scene.polls)) == (-1, 2 if busy_polls else 1)
 
 
 @table(
@@ -211,3 +274,87 @@ def test_whether_fix_cluster_would_do_more(scene, files, does_more):
     scene.files = files
     planner = scene.planner(Scope.FILES)
     assert planner.would_do_more(ACCESS, planner.plan(ACCESS).jobs) == does_more
+
+
+@table(
+    "scope, running_nodes, polls",
+    {
+        "this node": (Scope.NODE, [], ["anew"]),
+        "all nodes": (Scope.CLUSTER, [], ["by known routes from ()"]),
+        "only corosync knows the nodes": (
+            Scope.CLUSTER,
+            ["n2"],
+            ["by known routes from ['n2']"] * 2,
+        ),
+        "files go only to listed nodes": (Scope.FILES, ["n2"], ["by known routes from ()"]),
+    },
+)
+def test_which_nodes_are_diagnosed_again(scene, scope, running_nodes, polls):
+    scene.running_nodes = running_nodes
+    scene.planner(scope).diagnose_again()
+    assert scene.polls == ["first", *polls]
+
+
+@pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
+def test_only_fix_cluster_copies_files_to_old_nodes(scene, scope):
+    scene.jobs(scope)
+    assert scene.asked["everywhere"] is (scope is Scope.CLUSTER)
+
+
+def test_the_procedures_of_the_cluster_know_the_files_of_this_run(scene):
+    scene.files, earlier = (KEY,), transfer("earlier").work
+    planner = scene.planner(Scope.CLUSTER)
+    planner.installed.append(earlier)
+    planner.plan(ACCESS)
+    assert scene.asked["copies"] == [earlier, *KEY.transfers]
+
+
+def test_a_blocked_link_gets_no_procedure_if_the_firewall_can_be_opened(scene):
+    scene.findings = [finding("FW001"), finding("SEC003")]
+    scene.jobs(Scope.CLUSTER)
+    assert scene.asked["findings"] == ["SEC003"]
+
+
+@pytest.mark.parametrize("scope", [Scope.NODE, Scope.CLUSTER])
+@table(
+    "code, edits, select, is_repaired",
+    {
+        "a fence device is started": ("FEN008", ("an edit",), ("FEN008",), False),
+        "with the rule about stopped resources": (
+            "FEN008",
+            ("an edit",),
+            ("FEN008", "RES022"),
+            True,
+        ),
+        "a fence device needs no edit": ("FEN008", (), ("FEN008",), True),
+        "another edit": ("SEC003", ("an edit",), ("SEC003",), True),
+    },
+)
+def test_an_edit_may_need_a_second_rule(scene, scope, code, edits, select, is_repaired):
+    found = finding(code)
+    scene.findings = [
+        found._replace(finding=found.finding._replace(fix=SimpleNamespace(edits=edits)))
+    ]
+    assert bool(scene.jobs(scope, select=select)) == is_repaired
+    assert scene.asked.get("selected", True) is True
+
+
+@table(
+    "scope, preparations, is_prepared",
+    {
+        "--fix-cluster": (Scope.CLUSTER, ["SEC003"], True),
+        "nothing to prepare": (Scope.CLUSTER, [], False),
+        "--all --fix": (Scope.FILES, ["SEC003"], False),
+    },
+)
+def test_only_fix_cluster_prepares_an_upgrade(scene, scope, preparations, is_prepared):
+    scene.findings = [finding("PCM005")]
+    scene.upgrade = SimpleNamespace(preparations=[*map(finding, preparations)])
+    plan = scene.planner(scope, target=UPGRADE).plan(ACCESS)
+    assert (HARMLESS in plan.by_node["n2"].repairs) == is_prepared
+    assert scene.asked["upgrade_to"] == (parse_targets(UPGRADE) if is_prepared else None)
+
+
+def test_a_preparation_is_judged_by_the_future_release(scene):
+    planner = scene.planner(Scope.CLUSTER, target=UPGRADE)
+    assert planner.report_on("n2") == ("n2", parse_targets(UPGRADE))

@@ -11,9 +11,9 @@ from hadoctor.repair.journal import EntryState, Unreadable
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Disruption, Status
+from hadoctor.repair.step import Disruption, Reversibility, Status
 from hadoctor.repair.undo import UndoRun, UndoState, must_ask
-from hadoctor.repair.undo_items import undo_items
+from hadoctor.repair.undo_items import UndoItem, undo_items
 from tests.repair.tables import table
 
 from .fakes import (
@@ -181,6 +181,37 @@ def test_an_unclear_choice_undoes_nothing(state, arguments, error, why):
     assert cluster.orders == []
 
 
+def test_a_node_that_is_lost_before_the_prediction_undoes_nothing():
+    cluster = FakeCluster(journals={"n2": [KEPT_OLD]}, silent=("n2",))
+    with pytest.raises(RefusedError, match="n2"):
+        undo(cluster)
+    assert cluster.orders == []
+
+
+@table(
+    "title, node, description",
+    {
+        "this node": ("start sbd", "", "start sbd"),
+        "another node": ("start sbd", "n2", "start sbd on n2"),
+        "a title with its node": ("install the key on n2", "n2", "install the key on n2"),
+    },
+)
+def test_the_question_names_the_node(title, node, description):
+    assert UndoItem(OLD, title, "kept", node).description == description
+
+
+def test_the_order_of_a_journal_counts_within_one_second():
+    journal = [listed_entry(f"20250101T000000Z-{number}") for number in (9, 10)]
+    assert undo(FakeCluster(journals={"n1": journal})).item.identity == journal[-1].identity
+
+
+def test_a_repair_is_undone_even_if_a_part_of_it_stays():
+    entry = KEPT_OLD._replace(reversibility=Reversibility(("sbd keeps running",), True))
+    cluster = FakeCluster(journals={"n1": [entry]})
+    undo(cluster)
+    assert cluster.orders == [f"undo n1:{OLD}"]
+
+
 def test_this_node_alone_undoes_only_its_own_repairs():
     journals = {"n1": [KEPT_OLD], "n2": [KEPT_NEW]}
     cluster = FakeCluster(journals=journals, runs=(stored_run(identity=MIDDLE),))
@@ -225,6 +256,9 @@ def test_a_repair_that_cannot_be_undone(journal, identity, orders, state, succee
     cluster = FakeCluster(journals={"n1": journal})
     outcome = undo(cluster, identity)
     assert (cluster.orders, outcome.state, outcome.succeeded) == (orders, state, succeeded)
+    assert outcome.item.identity == (OLD if orders else NEW)
+    skipped = [note[0].identity for note in cluster.operator.notes if isinstance(note[0], UndoItem)]
+    assert skipped == ([] if succeeded else [NEW])
 
 
 @EACH_CHANGE
