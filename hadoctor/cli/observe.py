@@ -128,7 +128,7 @@ class Collector:
             return node
         from hadoctor.collect.probe.node import with_settled_state
 
-        return with_settled_state(world, node, controller=self.for_planned_work)
+        return with_settled_state(world, node, for_planned_work=self.for_planned_work)
 
     def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
         from hadoctor.collect.probe.machine import Machine

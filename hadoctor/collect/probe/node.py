@@ -165,11 +165,10 @@ def _host_name(world: World) -> str:
 
 
 def with_settled_state(
-    world: World, node: NodeSnapshot, *, controller: bool = True
+    world: World, node: NodeSnapshot, *, for_planned_work: bool = True
 ) -> NodeSnapshot:
-    """Returns the node with what its databases say about their replicas now. `controller` is for planned
-    work: the cluster then counts as `at_work` unless its controller says that it is idle, and MySQL is asked
-    too."""
+    """Returns the node with what its databases say about their replicas now. For planned work, MySQL is asked
+    too, and the cluster counts as `at_work` unless its controller says that it is idle."""
     from hadoctor.collect.probe.replicas import with_planned_work, with_requirements
     from hadoctor.facts.node.replication import ReplicaReports
 
@@ -177,10 +176,10 @@ def with_settled_state(
     if not isinstance(cluster, ClusterState):
         return node
     probes = []
-    if controller:
+    if for_planned_work:
         probes.append(Probe(ClusterState, "controller", partial(_with_controller, cluster)))
     if isinstance(replicas, ReplicaReports) and replicas.node:
-        ask = with_planned_work if controller else with_requirements
+        ask = with_planned_work if for_planned_work else with_requirements
         probes.append(Probe(ReplicaReports, "replication", partial(ask, replicas)))
     watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
     return node._replace(facts={**node.facts, **gather(world, watched).facts})

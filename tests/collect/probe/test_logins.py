@@ -120,7 +120,7 @@ def test_only_planned_work_logs_in_to_mysql(node, planned, logins):
         ClusterState: n2.cluster._replace(at_work=True),
         ReplicaReports: ReplicaReports(node="n2"),
     }
-    settled = with_settled_state(n2, NodeSnapshot("n2", 0, {}, facts), controller=planned)
+    settled = with_settled_state(n2, NodeSnapshot("n2", 0, {}, facts), for_planned_work=planned)
     states = [report.state for report in settled.facts[ReplicaReports].reports]
     assert (len(n2.logins), states) == (logins, [CopyState.FOLLOWS] * logins)
 
