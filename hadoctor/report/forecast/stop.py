@@ -119,14 +119,15 @@ def _headline(plan: StopPlan) -> str:
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
-    if plan.quorum is None:
+    # Without a prediction, there is no sentence about fencing either.
+    if not plan.fencing:
         return
-    quorate, votes = plan.quorum
-    yield (
-        "quorum",
-        _STYLES[quorate],
-        ("holds" if quorate else "is lost") + f": {votes}" * bool(votes),
-    )
+    if plan.quorum is None:
+        yield "quorum", _STYLES[None], "is unknown; the other rows assume that it holds"
+    else:
+        quorate, votes = plan.quorum
+        text = "holds" if quorate else "is lost"
+        yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
     yield "fencing", _STYLES[plan.can_fence], plan.fencing
     yield from _resource_rows(plan.changes, len(plan.changes) if verbose else MAX_LISTED)
     for reboot in plan.reboots:
