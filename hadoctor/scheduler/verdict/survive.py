@@ -403,7 +403,8 @@ def serves_quorum_device(corosync: Corosync | None, nodes: Iterable[str]) -> boo
     """Returns whether the server of the quorum device is one of these nodes, and so goes down with it."""
     if corosync is None or (server := qnetd_node(corosync)) is None:
         return False
-    return any(corosync_names(corosync)[0].get(name.lower()) is server[0] for name in nodes)
+    named = (corosync_names(corosync)[0].get(name.lower()) for name in nodes)
+    return any(node is not None and node.position == server[0].position for node in named)
 
 
 def quorum_after_loss(
@@ -413,7 +414,13 @@ def quorum_after_loss(
 
     `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
     them. `absent` are the nodes that were already offline."""
-    if corosync is None or not corosync.votes.uses_votequorum:
+    if corosync is None:
+        left = nodes - len({lost, *absent})
+        # With two nodes, `quorum_assumption` says that two_node is assumed.
+        if 2 * left > nodes or (nodes, left) == (2, 1):
+            return RemainingQuorum(True)
+        return RemainingQuorum(False, f"{left} of {nodes} votes")
+    if not corosync.votes.uses_votequorum:
         return RemainingQuorum(nodes > 1)
     # The first result of `corosync_names` has the nodes of corosync.conf by their names in lower case.
     gone = [corosync_names(corosync)[0].get(name.lower()) for name in (lost, *absent)]
