@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.rollout.store import backup_of, staged_path
-from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.sessions import CALL_LIMIT, Sessions
 from tests.repair.fake_cluster import OTHER_KEY, Cluster, Node
 
 _READ_ONLY = ("records", "save", "stage", "holds", "check", "untouched", "text")
@@ -22,6 +22,8 @@ class FakeSessions(Sessions):
         self.cluster, self.access = cluster, cluster.access
         self.log: list[str] = []
         self.records: dict[str, dict[str, bytes]] = {name: {} for name in cluster.nodes}
+        self.seconds: dict[str, float] = {}
+        """How long the slow commands take."""
         self._nodes = dict(cluster.nodes)
         self._errors: list[tuple[str, Exception]] = []
         self._ignored: list[str] = []
@@ -80,7 +82,9 @@ class FakeSessions(Sessions):
         if errors:
             raise errors[0]
 
-    def execute(self, names, command, limit: float = 0) -> None:
+    def execute(self, names, command, limit: float = CALL_LIMIT) -> None:
+        if self.seconds.get(" ".join(command), 0) > limit:
+            raise RefusedError(f"{command[0]} timed out")
         self.ask_all(names, "execute", command, limit)
 
     def _carry_out(self, node: Node, call: str, *arguments):

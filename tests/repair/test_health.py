@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe.tasks import RedisReplication
 from hadoctor.repair.health import (
     RECOVERY_TIMEOUT,
     SYNC_TIME,
@@ -136,7 +137,22 @@ def test_neither_an_old_fault_nor_a_recovery_is_a_loss(before, after):
         (Cluster().on("123", answers={"cibadmin --query": "<cib"}), Cluster(), "UNCHECKED"),
 })  # fmt: skip
 def test_other_changes(before, after, expected):
-    assert summary(lost(before, after)) == expected
+    found = lost(before, after)
+    assert summary(found) == expected
+    assert all(loss.text for loss in found)
+
+
+@table("is_linked, expected", {"it follows": (True, ""), "its link is down": (False, "REPLICA db")})
+def test_a_replica_is_asked_if_its_agent_always_offers_it(is_linked, expected):
+    primary = RedisReplication(True, "a history", 100, False, False, 0, {})
+
+    def redis(*, linked: bool) -> Cluster:
+        cluster = running(DATABASE._replace(agent="ocf:heartbeat:redis")).on("2", uname="b")
+        cluster.nodes["n1"].on_node = lambda *_: primary
+        cluster.nodes["n2"].on_node = lambda *_: primary._replace(primary=False, linked=linked)
+        return cluster
+
+    assert summary(lost(redis(linked=True), redis(linked=is_linked))) == expected
 
 
 MOVE, OUTAGE = LiveLoss(LossKind.MOVE, "app", "moves"), LiveLoss(LossKind.OUTAGE, "app", "is down")

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.gate import NOTHING_MOVES
+from hadoctor.repair.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.prediction import Prediction, Simulation
 from hadoctor.repair.rollout.actions import RolloutRun, RunProgress, RunState
 from hadoctor.repair.step import Disruption, WriteFile
+from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.changes import RUN_ID, execute, patch, repair, rollout, standby, tasks
 from tests.repair.fake_cluster import APP, Cluster, corosync_only
 from tests.repair.tables import assert_objects, table
@@ -109,6 +110,17 @@ NEED_THE_SCHEDULER = {
 })  # fmt: skip
 def test_no_change_without_a_prediction(judge, cluster, expected):
     assert_objects(judge(cluster.gate).objections, expected)
+
+
+def test_the_scheduler_runs_on_a_node_of_the_partition_with_quorum(monkeypatch):
+    routes = []
+    monkeypatch.setattr(
+        "hadoctor.repair.gate.Scheduler", lambda limit, on: routes.append(on) or Scheduler(limit)
+    )
+    cluster = Cluster("1|23")
+    access = cluster.access._replace(routes={name: f"ssh {name}" for name in cluster.nodes})
+    Gate(access, cluster.nodes).drill("n1")
+    assert routes == ["ssh n2"]
 
 
 def test_a_firewall_is_opened_even_without_a_prediction():

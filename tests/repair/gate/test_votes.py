@@ -182,6 +182,10 @@ def with_file(text: bytes | None, nodes: str = "1", **settings) -> Cluster:
         (corosync_only("1|2", quorum=TWO_NODE).on("1", hangs="corosync-cmapctl"), ALONE),
     "it joins the majority, but not a third side":
         (corosync_only("1234|5").on("5", files={AUTHKEY: OTHER_KEY}), ""),
+    "it joins one node, which is enough for quorum":
+        (corosync_only("12|3", votes="131").on("3", files={AUTHKEY: OTHER_KEY}), ""),
+    "it has quorum alone, but another key":
+        (corosync_only(votes="311").on("1", files={AUTHKEY: OTHER_KEY}), ALONE),
     "it joins only a minority": (corosync_only("12|345").on("12", files={AUTHKEY: OTHER_KEY}), ALONE),
 })  # fmt: skip
 def test_whether_a_restarted_node_joins(cluster, expected):
@@ -202,6 +206,11 @@ def in_turn(nodes: str = "123"):
         (corosync_only(), [edit("123", OTHER_CIPHER), RELOAD, *in_turn()], ""),
     "a new cipher for two of three, in a full stop":
         (corosync_only(), [restart_corosync("123", edit("12", OTHER_CIPHER))], "n1 sees only 2 of 3 members"),
+    "a new transport, in a full stop":
+        (corosync_only(totem=""), [restart_corosync("123", edit("123", conf(totem="transport: udpu")))], ""),
+    "a new transport for the first two, in a full stop":
+        (corosync_only(totem=""), [restart_corosync("123", edit("12", conf(totem="transport: udpu")))],
+         "n3 would not join"),
     "a new key, in a full stop": (corosync_only(), [restart_corosync("123", new_key("123"))], ""),
     "a new key for one node": (corosync_only(), [restart_corosync("1", new_key("1"))], ALONE),
     "a new network for one of two links, node by node":
@@ -242,6 +251,9 @@ def in_turn(nodes: str = "123"):
         (corosync_only("12", down="3"), [edit("12", conf(4, QDEVICE)), RELOAD], "n1 has no quorum"),
     "a reload that takes votes from the survivor":
         (corosync_only("1", down="23", votes="311"), [edit("1", conf(votes="113")), RELOAD],
+         "n1 has no quorum"),
+    "a node that the list does not name has one vote":
+        (corosync_only("1", down="23", votes="311"), [edit("1", conf().replace(b"n1", b"other")), RELOAD],
          "n1 has no quorum"),
     "five expected votes for three nodes": (corosync_only(), [execute("1", "corosync-quorumtool -e 5")], ""),
     "six expected votes for three nodes":

@@ -169,13 +169,14 @@ def test_the_steps_and_their_order(actions, changes):
 
 
 @table("cluster, action, path, content", {
-    "a new key": (Cluster(), new_key("12"), AUTHKEY, OTHER_KEY),
-    "a peer's key": (Cluster().on("12", files={AUTHKEY: OTHER_KEY}), copy("12", "3"), AUTHKEY, KEY),
-    "a peer's file": (Cluster().on("3", files={CONF: NEW}), copy("12", "3", CONF), CONF, NEW),
+    "a new key": (Cluster, new_key("12"), AUTHKEY, OTHER_KEY),
+    "a peer's key": (lambda: Cluster().on("12", files={AUTHKEY: OTHER_KEY}), copy("12", "3"), AUTHKEY, KEY),
+    "a peer's file": (lambda: Cluster().on("3", files={CONF: NEW}), copy("12", "3", CONF), CONF, NEW),
 })  # fmt: skip
 def test_all_targets_get_the_same_file(cluster, action, path, content):
-    assert_ends(run(FakeSessions(cluster), action), DONE)
-    assert [cluster.nodes[name].files[path] for name in names("12")] == [content, content]
+    sessions = FakeSessions(cluster())
+    assert_ends(run(sessions, action), DONE)
+    assert {sessions.cluster.nodes[name].files[path] for name in names("12")} == {content}
 
 
 GATED = {
@@ -266,6 +267,8 @@ DUMP = Expect(("n1",), ("sbd", "-d", "/dev/a", "dump"))
     "the CIB is damaged": (lambda: with_properties("<a>"), TIMEOUT, REFUSED, "cannot read the CIB"),
     "cibadmin hangs": (lambda: Cluster().on("123", hangs="cibadmin"), TIMEOUT, REFUSED, "cibadmin timed out"),
     "Pacemaker is down": (corosync_only, maintenance(TIMEOUT), REFUSED, "Pacemaker does not answer"),
+    "maintenance mode cannot begin without Pacemaker":
+        (corosync_only, maintenance(MASK), UNDONE, "Pacemaker does not answer"),
     "a requirement no longer holds": (Cluster, Require(Need.DOWN, ("n1",)), UNDONE, "corosync runs on n1"),
     "an expected command fails": (Cluster, DUMP, UNDONE, "sbd -d /dev/a dump: failed"),
     "the file has changed since the plan":
@@ -356,6 +359,12 @@ def test_a_busy_cluster_is_waited_for_beyond_the_timeout(clock):
     clock.after(2 * WAIT_TIMEOUT, lambda: sessions.cluster.having(controller="S_IDLE"))
     assert_ends(run(sessions, restart("1")), DONE)
     assert clock.elapsed > 2 * WAIT_TIMEOUT
+
+
+def test_a_database_may_take_long_to_stop_and_sbd_may_delay_a_start():
+    sessions = FakeSessions(Cluster())
+    sessions.seconds = {"systemctl stop pacemaker": 3600, "systemctl start corosync": 300}
+    assert_ends(run(sessions, restart("1")), DONE)
 
 
 def test_a_cluster_that_is_idle_only_for_a_moment_is_not_stopped(clock):
@@ -492,11 +501,14 @@ def test_old_failures_that_show_after_the_election_are_not_new():
     assert_ends(run(sessions, MASK, RELOAD), DONE)
 
 
-@table("value, state", {"another value": ("30s", UNDONE), "the planned value": ("90s", DONE)})
-def test_a_property_that_somebody_sets_meanwhile(value, state):
+@table("value, state, why", {
+    "another value": ("30s", UNDONE, "somebody else has changed stonith-timeout"),
+    "the planned value": ("90s", DONE, ""),
+})  # fmt: skip
+def test_a_property_that_somebody_sets_meanwhile(value, state, why):
     sessions = FakeSessions(Cluster())
     sessions.after(" mask", lambda: sessions.cluster.having(properties={TIMEOUT.name: value}))
-    assert run(sessions, MASK, TIMEOUT).state is state
+    assert_ends(run(sessions, MASK, TIMEOUT), state, why)
     assert sessions.cluster.properties == {TIMEOUT.name: value}
 
 
@@ -762,6 +774,13 @@ def test_a_full_stop_in_maintenance_mode_is_resumed_without_pacemaker():
     assert {node.loaded for node in sessions.cluster.nodes.values()} == {NEW}
 
 
+def test_maintenance_mode_that_has_ended_must_begin_again():
+    sessions = losing_n3("n1: systemctl mask", maintenance(MASK, RELOAD))
+    sessions.cluster.on("123", reachable=True, daemons=COROSYNC)
+    assert_reason(go_on(sessions).why, "Pacemaker does not answer")
+    assert not sessions.made("cfgtool")
+
+
 def test_a_resumed_run_does_not_take_its_own_maintenance_mode_for_the_earlier_value():
     sessions = FakeSessions(Cluster()).failing("maintenance-mode --delete")
     sessions.after("--update=true", lambda: sessions.cluster.on("3", reachable=False))
@@ -775,6 +794,24 @@ def unfinished() -> FakeSessions:
     sessions = losing_n3("n3: put", INSTALL, RELOAD)
     sessions.cluster.on("3", reachable=True)
     return sessions
+
+
+@table("carry_on, end", {"resumed": (resume, DONE), "undone": (undo_run, UNDONE)})
+@table("accepted, is_allowed", {"with consent": (SHOWN, True), "without": (NOTHING, False)})
+def test_the_rest_of_a_run_does_only_accepted_harm(carry_on, end, accepted, is_allowed, predicting):
+    sessions = losing_n3("n1: systemctl mask", MASK, execute("2", "systemctl daemon-reload"))
+    sessions.cluster.on("3", reachable=True)
+    predicting(lambda _: losing(LossKind.OUTAGE))
+    outcome = carry_on(record(sessions), sessions, accepted, [].append)
+    assert outcome.state is (end if is_allowed else STUCK)
+
+
+def test_the_record_of_a_node_that_was_away_is_outdated():
+    sessions = FakeSessions(Cluster())
+    sessions.after("stop pacemaker", lambda: sessions.cluster.on("1", reachable=False))
+    assert run(sessions, restart("2")).state is RUNNING
+    sessions.cluster.on("1", reachable=True)
+    assert record(sessions).held == ()
 
 
 def test_no_run_begins_while_another_is_unfinished():
@@ -881,5 +918,12 @@ def test_an_undo_restores_the_cluster():
 })  # fmt: skip
 def test_all_nodes_must_record_that_a_finished_run_is_reopened(sessions, state):
     sessions = sessions().failing("n2: save")
-    assert undo(sessions).state is state
+    assert_ends(undo(sessions), state, "n2: save has failed" if state is REFUSED else "")
     assert sessions.made("put_back") is (state is UNDONE)
+
+
+def test_the_first_record_of_an_undo_reopens_the_run():
+    sessions, states = finished(INSTALL), []
+    sessions.after("n3: save", lambda: states.append(record(sessions).state))
+    undo(sessions)
+    assert states == [UNDOING]
