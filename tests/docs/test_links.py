@@ -11,7 +11,9 @@ import pytest
 
 from .pages import PAGES, ROOT, inline, tokens
 
-DOCUMENTS = sorted({*PAGES, "bench/README.md", *(one.name for one in ROOT.glob("*.md"))})
+DOCUMENTS = sorted(
+    {*PAGES, "bench/README.md", "tests/README.md", *(one.name for one in ROOT.glob("*.md"))}
+)
 SOURCES = ("hadoctor", "rules", "grammars", "packaging", "bench", "Makefile", "action.yml")
 
 
