@@ -43,6 +43,8 @@ def test_the_rest(conf: str, lost: str, quorate: bool) -> None:
 def test_without_corosync_conf() -> None:
     assert quorum_after_loss("alice", 2, None).quorate
     assert not quorum_after_loss("alice", 1, None).quorate
+    assert quorum_after_loss("alice", 3, None).quorate
+    assert not quorum_after_loss("alice", 3, None, ["bob"]).quorate
     assert "two_node" in (quorum_assumption(2, None) or "")
     assert quorum_assumption(1, None) is None
     assert quorum_assumption(2, _read(corosync(2))) is None
