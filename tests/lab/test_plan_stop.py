@@ -505,6 +505,9 @@ def shut_down(nodes: list[Node], witness: Node, *, is_fenced: bool) -> None:
             assert status_of(witness).find(f".//fence_event[@target='{node.name}']") is not None
             return
         node.power("off")
+
+
+def wait_offline(nodes: list[Node], witness: Node) -> None:
     gone = " && ".join(f"crm_mon -1 | grep OFFLINE | grep -w {node.name}" for node in nodes)
     assert until(lambda: witness.sh(gone).code == 0, bool)
 
@@ -578,7 +581,15 @@ def test_what_happens_is_what_was_said(lab: Lab, state: State) -> None:
             gauges = witness.hadoctor("diagnose", "--all", "--format=prometheus").out
             assert f'hadoctor_survives_node_loss{{node="{leaving[0].name}"}} 0' in gauges
 
+        witness_pid = witness.pid
         shut_down(leaving, witness, is_fenced=state.is_fenced)
+        if witness.pid != witness_pid:
+            # The standby failed to start a resource and then to stop it, while the other node could still
+            # fence it. That is the predicted harm, and no node is left to ask.
+            assert state.answer == "unsafe"
+            return
+        if not state.is_fenced:
+            wait_offline(leaving, witness)
         assert until(lambda: is_quorate(witness) == said["quorum"], bool)
         wait_idle(witness)
         if state.answer in ("unsafe", "unknown"):
