@@ -22,6 +22,7 @@ from tests.repair.fake_cluster import APP, DATABASE, POWER, QDEVICE, Cluster, co
 from tests.repair.tables import table
 
 CLONE = APP._replace(on="12", clone=True)
+DRBD = DATABASE._replace(agent="ocf:linbit:drbd")
 FAILED = ("app", "monitor", "n1")
 UDPU = "transport: udpu"
 STALE = {"db-data-status": "DISCONNECT"}
@@ -78,6 +79,8 @@ WORSE = {
     "it is stale under another name in Pacemaker":
         (running(DATABASE).on("2", uname="b"), running(DATABASE).on("2", uname="b", attributes=STALE),
          "REPLICA db"),
+    "DRBD's score says that the disk is not up to date":
+        (running(DRBD), running(DRBD).on("2", attributes={"master-db": "10"}), "REPLICA db"),
     "the agent forbids a promotion": (running(DATABASE), score("-INFINITY"), "REPLICA db"),
     "the score is just below zero": (score("0"), score("-1"), "REPLICA db"),
     "the score is gone": (running(DATABASE), without_score(), "REPLICA db"),

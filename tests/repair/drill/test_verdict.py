@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import signal
+
 import pytest
 
 from hadoctor.collect.probe.outage import Gap, OutageMeter, Silence
-from hadoctor.collect.probe.pacemaker import query_cluster
+from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
+from hadoctor.facts import Unknown
 from hadoctor.repair import drill
 from hadoctor.repair.apply import StoppedError
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, DrillPreview, run_drill
@@ -40,9 +43,22 @@ class Drill:
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
         self.objections: list[str] = []
         self.calls: list[str] = []
-        monkeypatch.setattr(drill, "standby_preview", lambda *_: self.preview)
-        monkeypatch.setattr(drill, "replica_risks", lambda _: (self.objections, ["no objection"]))
-        monkeypatch.setattr(drill, "require_idle", lambda *_: query_cluster(self.world))
+        monkeypatch.setattr(drill, "standby_preview", self._predict)
+        monkeypatch.setattr(drill, "replica_risks", self._risks)
+        monkeypatch.setattr(drill, "require_idle", self._idle_state)
+
+    def _predict(self, cib: bytes, node: str, pacemaker) -> DrillPreview:
+        assert (cib, node) == (live_cib(self.world), "n1")
+        assert APP.id in pacemaker.resources
+        return self.preview
+
+    def _risks(self, plan: DrillPlan) -> tuple[list[str], list[str]]:
+        assert plan.node == "n1"
+        return self.objections, ["a warning, which is no objection"]
+
+    def _idle_state(self, scheduler, cib: bytes):
+        assert cib == live_cib(self.world)
+        return query_cluster(self.world)
 
     def run(self) -> DrillOutcome:
         model = model_of(Cluster().running(APP))
@@ -101,6 +117,7 @@ def test_a_drill_that_passes(trial):
     assert_fails(outcome, "", "")
     assert trial.calls == ["begin", "decide"]
     assert (list(outcome.away.move_times), outcome.back.move_times) == ([MOVE], {})
+    assert outcome.away.move_times[MOVE] is not None
     assert outcome.elsewhere == (MOVE,)
 
 
@@ -179,7 +196,7 @@ def test_objections_to_a_preview(trial, fields, expected):
         (STUCK._replace(why="why"), [Result(Status.UNDONE)], "aborted", "begin undo"),
 })  # fmt: skip
 def test_the_standby_does_not_begin(trial, begun, endings, field, calls):
-    trial.begun, trial.endings = begun, endings
+    trial.begun, trial.endings = begun, list(endings)
     assert_fails(trial.run(), field, "why")
     assert trial.calls == calls.split()
 
@@ -255,6 +272,43 @@ def test_a_signal_aborts_after_the_node_is_back(trial, waits, monkeypatch):
     monkeypatch.setattr(OutageMeter, "wait_for_ports", lambda _: next(calls)())
     assert_fails(trial.run(), "aborted", "SIGINT")
     assert trial.calls == ["begin", "decide"]
+
+
+def test_a_signal_while_the_standby_begins_does_not_leave_it_on(trial):
+    trial.away = lambda _: signal.raise_signal(signal.SIGINT)
+    assert_fails(trial.run(), "aborted", "SIGINT")
+    assert trial.calls == ["begin", "decide"]
+
+
+def test_a_signal_does_not_hide_that_the_node_is_stuck(trial):
+    def decide(_):
+        signal.raise_signal(signal.SIGINT)
+        return Result(Status.LOST, "no route")
+
+    trial.decide = decide
+    assert_fails(trial.run(), "stuck", "no route")
+
+
+@table("seconds, expected", {
+    "within the limit": (LIMIT - 10, ""),
+    "beyond it": (LIMIT + 10, "has not settled"),
+})  # fmt: skip
+def test_the_time_to_return(trial, seconds, expected, clock):
+    def back(cluster: Cluster) -> None:
+        cluster.having(controller="S_TRANSITION_ENGINE")
+        clock.after(seconds, lambda: cluster.having(controller="S_IDLE"))
+
+    trial.back = back
+    assert_fails(trial.run(), "problems", expected)
+
+
+def test_an_unknown_fence_history_is_no_objection():
+    assert_objects(drill.fencing_objections(Unknown("no answer")), "")
+
+
+def test_a_node_cannot_take_over_from_itself(trial):
+    trial.world = Cluster("1").running(APP).nodes["n1"]
+    assert_fails(trial.run(), "refused", "no node could take over")
 
 
 def stop(cluster: Cluster) -> None:
