@@ -65,6 +65,7 @@ from hadoctor.thing import ThingKind, port
 
 SCHEDULER_TIMEOUT = 60.0
 NOTHING_MOVES = "no resource moves or stops"
+_NO_ANSWER = "Pacemaker does not answer on any node"
 _BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")  # a firewall blocks corosync's links
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
@@ -163,6 +164,9 @@ class Gate:
         commands = [step.do for step in repair.steps if isinstance(step, Run)]
         if not opens_firewall_links(repair.cures) and not any(map(_changes_cib, commands)):
             return Prediction()
+        is_silent = self.status.running(PACEMAKER) and self.status.pacemaker() is None
+        if is_silent and not opens_firewall_links(repair.cures):
+            return Prediction(objections=(_NO_ANSWER,))
 
         def follow(simulation: Simulation) -> None:
             for command in commands:
@@ -309,7 +313,7 @@ def state_objections(
         and status.pacemaker() is None
         and not any(isinstance(action, Start) for action in actions)
     ):
-        yield "Pacemaker does not answer on any node"
+        yield _NO_ANSWER
     starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
     for name in sorted({name for action in starts for name in action.nodes}):
         if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):

@@ -112,6 +112,15 @@ def test_no_change_without_a_prediction(judge, cluster, expected):
     assert_objects(judge(cluster.gate).objections, expected)
 
 
+@table("change, expected", {
+    "a change of the CIB": (repair(patch()), ("Pacemaker does not answer on any node",)),
+    "the opening of a firewall": (repair(cures="FW001"), ()),
+    "a repair that leaves the cluster alone": (repair(("true",)), ()),
+})  # fmt: skip
+def test_a_repair_while_pacemaker_runs_but_does_not_answer(change, expected):
+    assert Cluster().on("123", hangs="crm_mon").gate.repair("n1", change).objections == expected
+
+
 def test_the_scheduler_runs_on_a_node_of_the_partition_with_quorum(monkeypatch):
     routes = []
     monkeypatch.setattr(
