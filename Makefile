@@ -125,13 +125,13 @@ programs:
 		case "$$missing " in *" redis-server "*) systemctl disable --quiet redis-server;; esac && \
 		case "$$missing " in *" promtool "*) systemctl disable --quiet prometheus;; esac; \
 	else echo "not installed:$$missing; the tests that need them will be skipped"; fi
+	@mkdir -p $(DEBIAN); cd $(DEBIAN); for name in $(ASIDE); do \
+		ls $${name}_*.deb >/dev/null 2>&1 || ! command -v apt-get >/dev/null || \
+		apt-get download -qq $$name || echo "not fetched: $$name"; done
 
 # One after the other, as apt has a lock.
 lab-programs: programs
 	@$(MAKE) --no-print-directory programs PACKAGES="$(LAB_PACKAGES)" COMMANDS="$(LAB_COMMANDS)"
-	@mkdir -p $(DEBIAN); cd $(DEBIAN); for name in $(ASIDE); do \
-		ls $${name}_*.deb >/dev/null 2>&1 || ! command -v apt-get >/dev/null || \
-		apt-get download -qq $$name || echo "not fetched: $$name"; done
 
 # Python 3.6, on which the programs for other nodes are tested: from conda-forge, unless there is one.
 old-python: $(VENV)/.dev

@@ -10,7 +10,7 @@ from tests.required import require
 from .node import Node
 
 PACKAGES = Path(__file__).parents[2] / ".venv" / "debian"
-"""Where `make lab` puts them."""
+"""Where `make test` puts them."""
 
 
 def unpack(node: Node) -> None:
