@@ -58,14 +58,17 @@ def test_repeats_recorded_verdicts_of_another_release(release: str) -> None:
                 assert answer.show == record.get("show")
 
 
-# A bundle's attributes are printed in their original order, but the canonical text has them sorted.
-@pytest.mark.parametrize(
-    "name", [name for name in ACCEPTED if "<bundle" not in RECORDED[name]["cib"]]
-)
+@pytest.mark.parametrize("name", ACCEPTED)
 def test_shows_what_it_stored(name: str, shell: Shell) -> None:
+    """crm prints attributes in their original order, but the recorded CIB has them sorted."""
+
+    def unordered(text: str) -> list[list[str]]:
+        return [sorted(line.split()) for line in text.splitlines()]
+
     shown = shell.print(RECORDED[name]["cib"])
     assert shown.valid
-    assert shown.show == (CORPUS / name).with_suffix(".show").read_text(encoding="utf-8")
+    recorded_text = (CORPUS / name).with_suffix(".show").read_text(encoding="utf-8")
+    assert unordered(shown.show) == unordered(recorded_text)
 
 
 @pytest.mark.parametrize("name", STORED)
