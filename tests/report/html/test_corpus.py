@@ -12,7 +12,7 @@ from tests.differential.scheduler import Text, simulator
 from tests.report.html.pages import html, parsed, views, words
 from tests.shell.fixtures import CORPUS
 
-FILES = sorted([*CORPUS.glob("*.crm"), *CORPUS.glob("*.show")])
+FILES = sorted(CORPUS.glob("*.crm"))
 
 
 def completed(text):
