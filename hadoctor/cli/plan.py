@@ -44,6 +44,7 @@ from hadoctor.collect.inputs.language import (
     recognise,
     too_many_bytes,
 )
+from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
 from hadoctor.engine.baseline import finding_objects, fingerprint
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
@@ -120,7 +121,7 @@ def plan(
             "--against",
             metavar="INPUT",
             help="Compare with this instead of the live cluster: the old file, a CIB, saved facts"
-            " or a bundle.",
+            " or a bundle. Repeat it for several files.",
         ),
     ] = None,
     all_: AllNodes = False,
@@ -412,7 +413,12 @@ class _Predictor:
         """Returns the subjects of --against if they are all configurations. Otherwise it returns none, and
         the callers read the paths again as saved facts or bundles. A pipe cannot be read again, so its
         subjects are returned even if they are saved facts."""
-        inputs = [entry for path in self.against for entry in self._read(path)[1]]
+        inputs: list[Subject | Input] = []
+        for path in self.against:
+            data, entries = self._read(path)
+            inputs += entries
+            if not any(subject.scope == COROSYNC for subject in _readable_subjects(entries)):
+                inputs += pasted_corosync_confs(path, data, self.targets)
         errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
         on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
         if errors and not on_disk:

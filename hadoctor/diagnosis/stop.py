@@ -162,7 +162,8 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
     elif not state.quorate and state.no_quorum_policy != "ignore":
         yield "the cluster has no quorum, so what runs on the missing nodes is unknown"
     for name, node in cluster.nodes.items():
-        if node.fact(ClusterState) and name not in state.online_names and not joining:
+        # Files that do not say which host they are from have no name.
+        if name and node.fact(ClusterState) and name not in state.online_names and not joining:
             yield f"Pacemaker runs on {name}, but not together with the other nodes"
 
 

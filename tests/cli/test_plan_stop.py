@@ -100,6 +100,38 @@ class TestConfiguration:
         stop = done.document["stop"]
         assert (stop["answer"], stop["quorum"], done.code) == (answer, answer == "yes", code)
 
+    @pytest.mark.parametrize(
+        "form",
+        [
+            "{cib}{conf}",
+            "{conf}{cib}",
+            "root@a:~# cibadmin -Q\n{cib}root@a:~# cat corosync.conf\n{conf}",
+            "",
+        ],
+        ids=["the CIB first", "corosync.conf first", "with prompts", "a folder"],
+    )
+    @pytest.mark.parametrize(("votes_of_b", "answer"), [(1, "yes"), (3, "unsafe")])
+    def test_corosync_conf_counts_however_it_is_given(self, plan, form, votes_of_b, answer):
+        """c is offline, so only the three votes of a are left: a majority of five, but not of seven."""
+        nodes = "".join(
+            f"  node {{\n    name: {name}\n    nodeid: {number}\n    ring0_addr: 10.0.0.{number}\n"
+            f"    quorum_votes: {votes}\n  }}\n"
+            for number, (name, votes) in enumerate([("a", 3), ("b", votes_of_b), ("c", 1)], 1)
+        )
+        conf = (
+            "totem {\n  version: 2\n  cluster_name: three\n}\n"
+            f"nodelist {{\n{nodes}}}\nquorum {{\n  provider: corosync_votequorum\n}}\n"
+        )
+        cib = (THREE_NODES / "c-is-offline.xml").read_text()
+        Path("input").mkdir()
+        if form:
+            Path("input/pasted.txt").write_text(form.format(cib=cib, conf=conf))
+        else:
+            Path("input/cib.xml").write_text(cib)
+            Path("input/corosync.conf").write_text(conf)
+        stop = plan("--stop b", "input/pasted.txt" if form else "input").document["stop"]
+        assert (stop["answer"], stop["quorum"]) == (answer, answer == "yes")
+
     def test_two_nodes_need_corosync_conf_for_a_yes(self, plan):
         stop = plan("--stop n1", "cluster.crm").document["stop"]
         assert (stop["answer"], stop["quorum"], stop["fencing"]) == ("unknown", None, None)
