@@ -119,8 +119,14 @@ def answer_stop(
         fail(f"the status of the cluster is missing: {why}{hint}", Exit.INPUT)
     if cluster.live and isinstance(shown, Unknown):
         fail(f"Pacemaker does not answer: {shown.why}{hint}", Exit.INPUT)
-    if not (cluster.pacemaker.is_complete and cluster.file.accepted):
+    if not (cluster.pacemaker.is_fully_parsed and cluster.file.accepted):
         fail("the input is not a whole, valid configuration; see 'hadoctor check'", Exit.INPUT)
+    if cluster.pacemaker.is_partial:
+        fail(
+            "the input is not a whole configuration with properties, nodes and resources;"
+            " pass the output of 'crm configure show' or 'cibadmin --query'",
+            Exit.INPUT,
+        )
     try:
         with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
             situation = cluster.situation(scheduler)
