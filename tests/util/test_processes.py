@@ -192,6 +192,28 @@ def test_the_probes_at_ctrl_c(program):
     assert slow.received() == "TERM"
 
 
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_the_probes_when_a_signal_ends_hadoctor(program, number):
+    slow = program()
+    script = (
+        "import sys\n"
+        "from hadoctor.collect.probe import system\n"
+        "from hadoctor.collect.probe.gather import Probe, gather\n"
+        "probe = Probe(str, 'slow', lambda _: system.run_program(tuple(sys.argv[1:]), 600))\n"
+        "def report():\n"
+        "    while not system._running: pass\n"
+        "    print(flush=True)\n"
+        "gather(system.System(), [probe], timeout=600, while_waiting=report)\n"
+    )
+    command = [sys.executable, "-c", script, *slow.command]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as hadoctor:
+        hadoctor.stdout.readline()
+        slow.ready()
+        hadoctor.send_signal(number)
+        assert hadoctor.wait(PATIENCE) == -number
+    assert slow.received() == "TERM"
+
+
 def test_a_remote_command_when_the_connection_is_lost(program):
     slow, node = program(), Node()
     command = ["sh", *slow.command[1:]]

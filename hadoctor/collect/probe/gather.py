@@ -15,7 +15,7 @@ from importlib import import_module
 from threading import Event
 from typing import Any, NamedTuple, TypeVar, cast
 
-from hadoctor.collect.probe.system import end_running_programs
+from hadoctor.collect.probe.system import ending_programs_at_exit
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, DirectWorld, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.compat import is_out_of_memory, list_folder, read_text
@@ -103,7 +103,8 @@ def gather(
         else:
             threading.Thread(target=work, args=(probe,), daemon=True).start()
     deadline = time.monotonic() + timeout
-    try:
+    # The probes' threads end with the process, and would leave their programs running.
+    with ending_programs_at_exit():
         while_waiting()
         reported: set[str] = set()
         with ended:
@@ -113,10 +114,6 @@ def gather(
                     progress(name, len(started))
             final_facts = dict(facts)
             durations = dict(seconds)
-    except (KeyboardInterrupt, SystemExit):
-        # The probes' threads end with the process, and would leave their programs running.
-        end_running_programs()
-        raise
     for probe in started:
         late = Unknown(f"no answer within {timeout:g} s", Missing.NO_ANSWER)
         final_facts.setdefault(probe.kind, late)

@@ -11,6 +11,7 @@ import os
 import pwd
 import re
 import select
+import signal
 import stat
 import subprocess
 import threading
@@ -279,6 +280,31 @@ def stream_output(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
 def end_running_programs() -> None:
     """Ends the programs for which any thread waits in `run_program` or `stream_output`."""
     end_programs(tuple(_running))
+
+
+@contextlib.contextmanager
+def ending_programs_at_exit() -> Iterator[None]:
+    """Ends the running programs first if this process ends within the block, as at Ctrl-C or a signal."""
+
+    def end(number: int, _frame: object) -> None:
+        end_running_programs()
+        signal.signal(number, signal.SIG_DFL)
+        os.kill(os.getpid(), number)
+
+    fatal = []
+    if threading.current_thread() is threading.main_thread():
+        numbers = (signal.SIGTERM, signal.SIGHUP)
+        fatal = [number for number in numbers if signal.getsignal(number) is signal.SIG_DFL]
+    for number in fatal:
+        signal.signal(number, end)
+    try:
+        yield
+    except (KeyboardInterrupt, SystemExit):
+        end_running_programs()
+        raise
+    finally:
+        for number in fatal:
+            signal.signal(number, signal.SIG_DFL)
 
 
 @contextlib.contextmanager
