@@ -15,7 +15,7 @@ import pytest
 from hadoctor.collect.remote.route import standalone_script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import TIMER_MODULE, recover, undo
+from hadoctor.repair.executor import TIMER_MODULE, recover, undo, undo_or_stuck
 from hadoctor.repair.journal import EntryState, Journal
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
 from tests.generated import rounds
@@ -306,6 +306,20 @@ def test_a_fault_of_ours_takes_it_back_too(journal: Journal, files: Path, repair
         apply(journal, repair, verify)
     assert seen(files) == before
     assert [entry.state for entry in journal.entries()] == [EntryState.UNDONE]
+
+
+def test_a_repair_that_was_rolled_back_meanwhile_is_not_kept(
+    journal: Journal, files: Path, repair: Repair
+) -> None:
+    before = seen(files)
+
+    def verify_too_late() -> str:
+        undo_or_stuck(journal, journal.entries()[-1], "too late")
+        return ""
+
+    assert apply(journal, repair, verify_too_late).entry.state is EntryState.UNDONE
+    assert journal.entries()[-1].state is EntryState.UNDONE
+    assert seen(files) == before
 
 
 @pytest.mark.real
