@@ -97,4 +97,7 @@ def pytest_sessionfinish() -> None:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    for item in items:
+        if item.get_closest_marker("exhaustive") and not item.get_closest_marker("lab"):
+            raise pytest.UsageError(f"{item.nodeid}: only a test of the lab can be exhaustive")
     items[:] = filter(selection.is_meant_for_its_stack, items)

@@ -19,6 +19,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
     with pytest.MonkeyPatch.context() as patch:
         if not any(map(item.get_closest_marker, ("real", "lab"))):
             patch.setattr(subprocess.Popen, "_execute_child", _refuse)
+            patch.setattr("multiprocessing.util.spawnv_passfds", _refuse)
             for name in ("fork", "forkpty", "posix_spawn", "system"):
                 patch.setattr(os, name, _refuse)
         return (yield)
