@@ -18,6 +18,7 @@ __all__ = ["lab"]
 PMXCFS = os.environ.get("HADOCTOR_PMXCFS", "")
 pytestmark = [
     pytest.mark.lab,
+    pytest.mark.exhaustive,
     pytest.mark.skipif(not PMXCFS, reason="Debian has no pmxcfs: set HADOCTOR_PMXCFS"),
 ]
 
