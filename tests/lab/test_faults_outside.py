@@ -108,7 +108,9 @@ class TestFull:
             assert not said.codes, said.text
 
     def test_its_pasted_output_gives_nothing(self, cluster: Cluster) -> None:
-        assert pasting.causes(pasting.Paste("", since=0).text(cluster["n1"])) == []
+        assert (
+            pasting.causes(pasting.Paste("", since=0, is_checked=False).text(cluster["n1"])) == []
+        )
 
     def test_no_time_service(self, cluster: Cluster) -> None:
         one = cluster["n1"]
