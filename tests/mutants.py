@@ -63,11 +63,17 @@ def chosen_lines(source, patterns):
 
 def mutate(path, source, patterns):
     """Returns the code of a module in which each mutant can be switched on, and these mutants."""
-    # mutmut skips decorated functions, so it gets their decorators as comments. Caches stay off, because
-    # they would answer in place of a mutant.
-    source = re.sub(r"(?m)^( *)@(?=(lru_)?cache\b)", r"\1#", source)
-    source = re.sub(r"(?m)^( *)@(?:cached_)?(property|contextmanager)$", r"\1#@\2", source)
-    mutated = mutate_file_contents(path, source, chosen_lines(source, patterns))
+    chosen = chosen_lines(source, patterns)
+    # mutmut skips decorated functions, so it gets their decorators as comments. Their caches stay off,
+    # because they would answer in place of a mutant.
+    lines = source.split("\n")
+    for number, line in enumerate(lines, 1):
+        if number + 1 in chosen:
+            line = re.sub(r"^( *)@(?=(lru_)?cache\b)", r"\1#", line)
+            lines[number - 1] = re.sub(
+                r"^( *)@(?:cached_)?(property|contextmanager)$", r"\1#@\2", line
+            )
+    mutated = mutate_file_contents(path, "\n".join(lines), chosen)
     lines = [line.strip() for line in mutated.code.split("\n")]
 
     def text(function):
