@@ -101,7 +101,8 @@ CASES = (
     Case(
         "plan._retry_procedure",
         "start corosync",
-        f"{_LIMIT}; hadoctor diagnose --fix --yes --allow failover; systemctl reset-failed",
+        f"{_LIMIT}; hadoctor diagnose --fix --yes --allow failover --select RUN001;"
+        " systemctl reset-failed",
         ("systemctl",),
         told={"fix the cause": f"rm -r {UNITS}/corosync.service.d; {RELOAD}"},
         clear="rm -r /var/lib/hadoctor",
