@@ -147,7 +147,9 @@ CASES = (
         "planners.host._create_account",
         "create Pacemaker's user and group",
         "systemctl stop pacemaker; usermod -l former hacluster; groupmod -n former haclient",
-        told={"again": "hadoctor diagnose --fix --yes --allow failover || test $? = 1"},
+        told={
+            "again": "hadoctor diagnose --fix --yes --allow failover --select RUN001 || test $? = 1"
+        },
         plan=PACEMAKER,
     ),
     Case(

@@ -111,8 +111,7 @@ CASES = (
         "planners.daemons.restart_node",
         "restart the cluster services",
         f"printf '#!/bin/sh\\nexec sleep 60\\n' > /tmp/h; chmod +x /tmp/h; mount --bind /tmp/h {_CMAP}",
-        ("systemctl stop",),
-        told={"If they do": f"umount --lazy {_CMAP}"},
+        told={"must have a fence device": f"umount --lazy {_CMAP}"},
     ),
     _case(
         "planners.daemons.resume_daemons",
