@@ -179,8 +179,14 @@ def test_the_loss_of_a_node(cluster, loss):
         ]
         # One node alone may know less, but all commands know the same.
         for alone in [observer, node] if node.pid else [observer]:
-            told = report(alone, "diagnose")["account"]["incident"]
-            assert_same(told, report(alone, "history")["incidents"][-1])
+            told = report(alone, "diagnose").get("account", {}).get("incident")
+            if told is None and alone is node:
+                # A node that has lost power logged nothing about it.
+                ran = alone.hadoctor("history", "--format", "json", timeout=LIMIT)
+                logged = json.loads(ran.out)["incidents"]
+                assert [found for found in logged if seconds(found["start"]) > began - 1] == []
+            else:
+                assert_same(told, report(alone, "history")["incidents"][-1])
     finally:
         bring_back(cluster, node)
     assert "/usr/bin/backup" in facts
