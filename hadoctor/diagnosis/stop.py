@@ -163,7 +163,8 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
         yield "the cluster has no quorum, so what runs on the missing nodes is unknown"
     for name, node in cluster.nodes.items():
         # Files that do not say which host they are from have no name.
-        if name and node.fact(ClusterState) and name not in state.online_names and not joining:
+        is_outside = name != "" and name not in state.online_names
+        if node.fact(ClusterState) and is_outside and not joining:
             yield f"Pacemaker runs on {name}, but not together with the other nodes"
 
 
