@@ -109,7 +109,7 @@ class JobRun:
             except StoppedError as error:
                 why, interrupted = str(error), True
             # The node waits for a decision: an empty string keeps the change, and a reason rolls it back.
-            # None also rolls it back, and stands for an interruption or a missing confirmation.
+            # None also rolls it back, and means an interruption or a missing confirmation.
             with signals.deferring(check=False):
                 if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
                     result, why = session.decide(""), f"{why}; not rolled back, as {harm}"

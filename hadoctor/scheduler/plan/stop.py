@@ -174,7 +174,7 @@ def _by_corosync_conf(
 def _by_tie_breaker(
     tie_breaker: int | None, staying_ids: Sequence[int | None], counted: str
 ) -> RemainingQuorum | Unknown:
-    """Decides for exactly half of the votes. None stands for an id that is unknown."""
+    """Decides for exactly half of the votes. An unknown id is None."""
     if tie_breaker and tie_breaker in staying_ids:
         return RemainingQuorum(True, f"{counted}, with the tie breaker")
     if tie_breaker and None not in staying_ids:
