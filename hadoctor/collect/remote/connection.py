@@ -33,6 +33,9 @@ __all__ = ["Connection", "LostError", "RemoteCallError", "connect"]
 
 LOGIN_TIMEOUT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
+START_TIMEOUT = 20.0
+"""Seconds from the login to the agent's first heartbeat. The node compiles the agent's source in this
+time, which takes many seconds if the node is overloaded."""
 HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
 MAX_ANSWER_BYTES = 192 * 1024 * 1024
@@ -212,9 +215,11 @@ class Connection:
                     elif key.fileobj is self._process.stderr:
                         self._record_output(data)
                     else:
+                        is_from_agent = self._ready.is_set()
                         yield data
                         if self._ready.is_set():
-                            deadline = time.monotonic() + HEARTBEAT_TIMEOUT
+                            timeout = HEARTBEAT_TIMEOUT if is_from_agent else START_TIMEOUT
+                            deadline = time.monotonic() + timeout
 
     def _record_output(self, data: bytes) -> None:
         """Records output that is not an answer, to explain a failure. Replies to sudo's prompt, but only

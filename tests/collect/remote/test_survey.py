@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.collect.probe.node import probe_node
 from hadoctor.collect.remote import connection
-from hadoctor.collect.remote.route import READY
+from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
 from hadoctor.collect.remote.survey import survey
 from hadoctor.facts.kinds import ConnectionFailure
 from tests.collect.remote.standin import ROOT, conf, hadoctor
@@ -88,6 +88,7 @@ def test_a_broken_configuration(ssh, text, missing):
 
 def test_nodes_that_hang(ssh, monkeypatch):
     monkeypatch.setattr(connection, "LOGIN_TIMEOUT", 2)
+    monkeypatch.setattr(connection, "START_TIMEOUT", 3)
     monkeypatch.setattr(connection, "HEARTBEAT_TIMEOUT", 1)
     ssh.script("a", "sleep 99")
     ssh.script("b", f"echo {READY}; sleep 99")
@@ -95,6 +96,16 @@ def test_nodes_that_hang(ssh, monkeypatch):
         [],
         {"a": ConnectionFailure.HANGS, "b": ConnectionFailure.LOST},
     )
+
+
+def test_the_start_of_an_agent_may_take_longer_than_a_heartbeat(ssh, monkeypatch):
+    """The node is slow to start, answers once, and then hangs."""
+    monkeypatch.setattr(connection, "HEARTBEAT_TIMEOUT", 1)
+    ssh.script("slow", f"echo {READY}; sleep 2; echo '[0,true,42]'; sleep 99")
+    with connection.connect(SshRoute("slow"), PROBE_AGENT) as agent:
+        assert agent.ask("first") == 42
+        with pytest.raises(connection.LostError, match="stopped answering"):
+            agent.ask("second")
 
 
 def test_no_node_waits_for_another(ssh, tmp_path):
