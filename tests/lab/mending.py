@@ -66,8 +66,10 @@ def mended(cluster: Cluster, mend: Mend) -> None:
     code = group(mend.code)
     peers = [node.fingerprint() for node in others]
     asked = ("-v",) if mend.hidden else ()
-    one.sh(mend.inject, timeout=30)
     try:
+        # On a busy machine, starting pcsd alone can take half a minute.
+        injected = one.sh(mend.inject, timeout=120)
+        assert injected.code != 124, "the fault was not set up in time"
         planned = until(lambda: Fixed(one, "--dry-run", *asked), lambda said: code in said.planned)
         assert code in planned.planned, planned.ran.out
         pasting.current.check(one, planned.codes)

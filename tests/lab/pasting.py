@@ -58,6 +58,8 @@ RIGHT = {
     "library-missing": ("corosync.service: Failed with result",),
     "requirement-failed": ("Failed to start san.service",),
     "order-waits-for-promotion": ("c_promote_0",),
+    "closed-to-a-node": ("Simulated failure",),
+    "has-failed": ("Simulated failure",),
     "device-is-down": ("has no quorum device",),
 }
 """Words of the true causes that `diagnose` on the node reports under another code."""

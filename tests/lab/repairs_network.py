@@ -141,8 +141,9 @@ FULL_FIREWALL = (
     Mend(
         "rule-not-in-the-file-of-iptables",
         f"mkdir -p /etc/iptables; printf '{_SAVED}' > /etc/iptables/rules.v4;"
-        " systemctl enable --now netfilter-persistent; iptables -I INPUT -s 10.10.0.2 -j ACCEPT",
-        "systemctl disable --now netfilter-persistent; rm /etc/iptables/rules.v4; iptables -P INPUT ACCEPT;"
+        " touch /etc/iptables/rules.v6; systemctl enable --now netfilter-persistent;"
+        " iptables -I INPUT -s 10.10.0.2 -j ACCEPT",
+        "systemctl disable --now netfilter-persistent; rm /etc/iptables/rules.v?; iptables -P INPUT ACCEPT;"
         " iptables -F; nft flush ruleset",
         "FW005",
         persistent=True,
