@@ -10,6 +10,7 @@ from collections.abc import MutableSequence
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
+from hadoctor.util.edit_distance import edit_distance
 from hadoctor.util.secrets import secret_places, starred
 
 LARGE_TEXT_BYTES = 1_000_000
@@ -170,27 +171,9 @@ def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 
         # Each letter that the other word lacks takes an edit.
         if len(letters.difference(candidate.lower())) >= edit_limit:
             continue
-        edits = _edit_distance(word.lower(), candidate.lower())
+        edits = edit_distance(word.lower(), candidate.lower())
         if edits < edit_limit and candidate != word:
             best, edit_limit = candidate, edits
             if edit_limit == 0:
                 break
     return best
-
-
-def _edit_distance(left: str, right: str) -> int:
-    """Returns the optimal string alignment distance: the number of insertions, deletions, replacements and
-    swaps of neighbours."""
-    previous_row: list[int] = []
-    row = list(range(len(right) + 1))
-    for i, left_char in enumerate(left, 1):
-        older_row, previous_row, row = previous_row, row, [i]
-        for j, right_char in enumerate(right, 1):
-            cost = min(
-                previous_row[j] + 1, row[j - 1] + 1, previous_row[j - 1] + (left_char != right_char)
-            )
-            # The last two characters are swapped, which counts as one edit.
-            if i > 1 and j > 1 and left_char == right[j - 2] and left[i - 2] == right_char:
-                cost = min(cost, older_row[j - 2] + 1)
-            row.append(cost)
-    return row[-1]

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from hashlib import shake_256
 
+from hadoctor.util.edit_distance import edit_distance
+
 # What is secret, and where it is in a text. Every output that hides secrets uses these functions. A
 # secret is recognised by its name. No parser is used, because the line that a report shows is often the
 # one that cannot be parsed. This module is also sent to the nodes.
@@ -73,26 +75,11 @@ def is_secret_name(name: bytes) -> bool:
 def _is_misspelt(end: bytes) -> bool:
     """Returns whether the end of a name is one of the secret names in `_TYPOS`, give or take some typos."""
     for word, typos in _TYPOS:
-        # Each letter that the word does not have is a typo. This rules out nearly all names fast.
-        if len(end.translate(None, word)) <= typos and _resembles(end, word, typos):
+        # Each letter that is foreign, extra or missing is a typo. This rules out nearly all names fast.
+        least_typos = max(len(end.translate(None, word)), abs(len(end) - len(word)))
+        if least_typos <= typos and edit_distance(end, word) <= typos:
             return end not in _NOT_MISSPELT
     return False
-
-
-def _resembles(word: bytes, other: bytes, typos: int) -> bool:
-    """Returns whether at most `typos` insertions, deletions, replacements or swaps turn one word into the
-    other."""
-    if abs(len(word) - len(other)) > typos or len(set(other).difference(word)) > typos:
-        return False
-    while word and word[:1] == other[:1]:
-        word, other = word[1:], other[1:]
-    if word == other or not typos:
-        return word == other
-    rests = [(word[1:], other), (word, other[1:]), (word[1:], other[1:])]
-    # The first two letters are swapped.
-    if word[:2] == other[1::-1]:
-        rests.append((word[2:], other[2:]))
-    return any(_resembles(left, right, typos - 1) for left, right in rests)
 
 
 def is_secret(name: str, value: str) -> bool:
