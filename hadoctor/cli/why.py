@@ -26,6 +26,7 @@ from hadoctor.cli.terminal import showing_progress
 from hadoctor.diagnosis.account import latest_incident
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.host_name import comparable_name
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
@@ -206,7 +207,7 @@ def _resolve_name(name: str, known: Sequence[str]) -> str:
     forms: tuple[Callable[[str], str], ...] = (
         str,
         without_instance_number,
-        lambda text: text.lower().partition(".")[0],
+        comparable_name,
     )
     matches = (
         {candidate for candidate in known if form(candidate) == form(name)} for form in forms

@@ -49,6 +49,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Reported, guided
+from hadoctor.host_name import comparable_name
 from hadoctor.phrase import listed, quoted
 from hadoctor.rule import When
 from hadoctor.thing import ThingKind
@@ -127,8 +128,7 @@ def main_incident(history: History) -> Incident:
 
 def _hosts(names: Collection[str]) -> frozenset[str]:
     """Returns node names without case and domain, as logs and configurations differ in these."""
-    short = (name if name[:1].isdigit() else name.partition(".")[0] for name in names)
-    return frozenset(name.lower() for name in short if name)
+    return frozenset(filter(None, map(comparable_name, names)))
 
 
 def _seconds_since(moment: float, history: History, snapshots: Snapshots) -> float:

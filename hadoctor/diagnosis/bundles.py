@@ -62,6 +62,7 @@ from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Services, Stack
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input, Subject
+from hadoctor.host_name import short_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import Targets
 
@@ -154,7 +155,7 @@ class NodeCapture(NamedTuple):
     @property
     def name(self) -> str:
         """Returns the short host name. Tools disagree on whether to include the domain."""
-        return self.node.name.partition(".")[0].partition("\n")[0][:64] or "unnamed"
+        return short_name(self.node.name).partition("\n")[0][:64] or "unnamed"
 
 
 def read_bundle(path: str) -> Iterator[NodeCapture | Input]:

@@ -35,6 +35,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Comparison, FactDifference, Hint, HintKind, Reported
+from hadoctor.host_name import short_name
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -344,8 +345,8 @@ def _compare_node(
 
 def _paths_for_node(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:
     """Returns the paths of the saved facts that have the same short host name as `node`."""
-    name = node.name.partition(".")[0]
-    return [path for path, snapshot in saved.items() if snapshot.name.partition(".")[0] == name]
+    name = short_name(node.name)
+    return [path for path, snapshot in saved.items() if short_name(snapshot.name) == name]
 
 
 def _is_other_cluster(live: Facts, saved: Facts) -> bool:

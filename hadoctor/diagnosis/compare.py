@@ -28,6 +28,7 @@ from hadoctor.facts.compared import COMPARISON_SPECS, ComparisonSpec, Field, Nat
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.finding import Hint, HintKind
+from hadoctor.host_name import short_name
 from hadoctor.model import address
 from hadoctor.model.clusters import SHARED_SECTIONS
 from hadoctor.model.corosync import Corosync
@@ -378,7 +379,7 @@ def make_anonymizer(nodes: Iterable[Facts]) -> Anonymizer:
             facts.get(Interfaces),
         )
         if isinstance(node, NodeSnapshot):
-            words |= {node.name, node.name.partition(".")[0]}
+            words |= {node.name, short_name(node.name)}
         for configured in corosync.nodes if isinstance(corosync, Corosync) else ():
             words |= {configured.label, *(entry.text for entry in configured.addresses.values())}
         if isinstance(interfaces, Interfaces):
@@ -389,7 +390,7 @@ def make_anonymizer(nodes: Iterable[Facts]) -> Anonymizer:
             }
 
     def replace_word(match: re.Match[str]) -> str:
-        return "NODE" if match[0] in words or match[0].partition(".")[0] in words else match[0]
+        return "NODE" if match[0] in words or short_name(match[0]) in words else match[0]
 
     return cache(lambda text: _NAME_OR_ADDRESS.sub(replace_word, text))
 

@@ -32,6 +32,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Reported, Severity
+from hadoctor.host_name import short_name
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import When
 from hadoctor.source import Evidence, Span
@@ -267,7 +268,7 @@ def commands_to_request(
     else:
         # Ask on the node that the finding is about, or else on the one that reports it.
         names = [*about, *failed, *(finding.on or nodes)]
-    node = next(filter(is_real_name, names), "").partition(".")[0]
+    node = short_name(next(filter(is_real_name, names), ""))
     pasted = {part.source.reader.name: part.source.reader for part in nodes.get(node, ())}.values()
     commands = dict.fromkeys(
         line for shows, lines in COMMANDS_BY_SYMPTOM if shows & symptoms for line in lines

@@ -78,6 +78,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Daemons
 from hadoctor.facts.subject import Input, Subject
+from hadoctor.host_name import looks_like_address, short_name
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
@@ -110,8 +111,8 @@ class ParsedPart(NamedTuple):
         # The node that the output itself states wins over the host in the shell prompt, unless it is only
         # an address.
         stated, prompt = self.extracted.node, known_host(self.source.part.node)
-        name = prompt if prompt and _is_address(stated) else stated or prompt
-        return name if _is_address(name) else name.partition(".")[0][:64]
+        name = prompt if prompt and looks_like_address(stated) else stated or prompt
+        return short_name(name)[:64]
 
     @property
     def offline(self) -> set[str]:
@@ -119,15 +120,11 @@ class ParsedPart(NamedTuple):
         come from those nodes, and does not apply to them."""
         state = self.extracted.facts.get(ClusterState)
         nodes = state.nodes if state else ()
-        return {node.name.partition(".")[0] for node in nodes if not node.online}
+        return {short_name(node.name) for node in nodes if not node.online}
 
     @property
     def has_cib(self) -> bool:
         return any(command_name(line) in _CIB_QUERIES for line in self.extracted.outputs)
-
-
-def _is_address(name: str) -> bool:
-    return bool(re.fullmatch(r"[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40}", name))
 
 
 def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:

@@ -35,6 +35,7 @@ from hadoctor.facts.node.cluster import ClusterState, FailedOn, ListedInStatus
 from hadoctor.facts.peers import cib_version, group_peers
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported, Severity
+from hadoctor.host_name import comparable_name, short_name
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_names import node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -269,7 +270,7 @@ def _saved_members(report: Report) -> Iterator[Member]:
     # The subjects of a saved file are its configurations, followed by the node itself.
     for *inputs, node in files.values():
         if node.saved_facts_path and node.scope == NODE:
-            name = node.input.path.removeprefix(node.prefix).partition(".")[0]
+            name = short_name(node.input.path.removeprefix(node.prefix))
             yield Member(name, (*inputs, node), node.targets or report.targets)
 
 
@@ -332,14 +333,14 @@ def absent_nodes(members: Sequence[Member]) -> tuple[str, ...]:
     configured = {name for member in members for name in _configured_nodes(member)}
     if len(configured) <= len(members):
         return ()
-    known = set(map(_short_name, Roster(members).aliases))
-    return tuple(sorted(name for name in configured if _short_name(name) not in known))
+    known = set(map(comparable_name, Roster(members).aliases))
+    return tuple(sorted(name for name in configured if comparable_name(name) not in known))
 
 
 def _cluster_short_names(node: Member) -> set[str]:
     """Returns the short names of all nodes in a node's cluster, or an empty set if it lists no peers."""
     configured = _configured_nodes(node)
-    return set(map(_short_name, {node.name, *configured})) if len(configured) > 1 else set()
+    return set(map(comparable_name, {node.name, *configured})) if len(configured) > 1 else set()
 
 
 def _configured_nodes(node: Member) -> set[str]:
@@ -354,7 +355,3 @@ def _configured_nodes(node: Member) -> set[str]:
         if isinstance(conf, Corosync)
         else set()
     )
-
-
-def _short_name(name: str) -> str:
-    return name.partition(".")[0].lower()

@@ -22,6 +22,7 @@ from hadoctor.facts.subject import (
     Input,
     Subject,
 )
+from hadoctor.host_name import comparable_name, looks_like_address
 
 if TYPE_CHECKING:
     from hadoctor.model.corosync import Corosync
@@ -286,9 +287,11 @@ def _folder_parts(subject: Subject) -> tuple[str, ...]:
 def _short_host_names(names: Iterable[str]) -> frozenset[str]:
     """Returns the short host names in lower case. IP addresses are left out: Pacemaker knows such a node by
     a name that the file does not show."""
-    # An IPv6 address contains a colon, and the first label of an IPv4 address is a number.
-    short = (name.partition(".")[0].lower() for name in names if ":" not in name)
-    return frozenset(name for name in short if name and not name.isdigit())
+    # A bare number is the id of a node, and a colon is part of an IPv6 address.
+    short = (comparable_name(name) for name in names if ":" not in name)
+    return frozenset(
+        name for name in short if name and not name.isdigit() and not looks_like_address(name)
+    )
 
 
 def _find_partner(

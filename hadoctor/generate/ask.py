@@ -31,6 +31,7 @@ from hadoctor.generate.read_nodes import (
     read_nodes,
 )
 from hadoctor.generate.values import Form, TomlPositions, Values, is_address
+from hadoctor.host_name import short_name
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.distributions import BOOT_FILES
 from hadoctor.model.pacemaker.services import catalogue_entry, fill_in
@@ -322,7 +323,7 @@ def _parse_nodes(text: str, host: HostDefaults, known: Mapping[str, str]) -> lis
     for node in incomplete:
         node["addresses"] = known.get(node["name"].lower(), "").split()
     for node in incomplete:
-        if node["name"] in (host.name, host.name.partition(".")[0]):
+        if node["name"] in (host.name, short_name(host.name)):
             peer: list[str] = next((other["addresses"] for other in nodes if other is not node), [])
             own = [str(local.literal) for ip in peer if (local := _local_address(ip, host))]
             node["addresses"] = own or node["addresses"]

@@ -60,6 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity
+from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Condition, Findings, rule
@@ -76,7 +77,7 @@ def node_name_vs_uname(
     if not isinstance(node, NodelistNode) or node.name is None:
         return
     hostname = identity.hostname
-    if hostname.partition(".")[0].lower() != node.name.text.partition(".")[0].lower():
+    if comparable_name(hostname) != comparable_name(node.name.text):
         yield Finding(
             f"node name is '{node.name.text}', but the host name is '{hostname}'",
             at=node.name.span,

@@ -56,6 +56,7 @@ from hadoctor.facts.logs.records import (
 )
 from hadoctor.facts.logs.scan import Scan, Scanner, has_times
 from hadoctor.facts.node.log import Log, RecentLog
+from hadoctor.host_name import short_name
 from hadoctor.model.distributions import settings_files
 from hadoctor.util.secrets import Masks, mentions_secret
 
@@ -444,7 +445,7 @@ class _LogReader:
             for record, origin in sorted(lines, key=lambda line: line[0].time)
             for event in read_events(origin, [record], 0, history=True)
         )
-        self.saved.append(NodeLog(node.name.partition(".")[0], tuple(reparsed), names=log.names))
+        self.saved.append(NodeLog(short_name(node.name), tuple(reparsed), names=log.names))
         self.gaps.append(f"{name}: saved facts have only a few kinds of log lines")
         self.done.add(self._input)
 
@@ -561,7 +562,7 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
         masks = configuration_masks([] if isinstance(cib, Unknown) else [cib])
         logs = logs._replace(scans=tuple(_masked_scan(scan, masks) for scan in logs.scans))
         answer = LiveLogs(logs, names, without_passwords(_read_actions(world, logs), masks))
-    return NodeSnapshot(name.partition(".")[0], world.now(), {}, {LiveLogs: answer})
+    return NodeSnapshot(short_name(name), world.now(), {}, {LiveLogs: answer})
 
 
 def _read_actions(world: World, logs: OldLogs) -> tuple[ActionLog, ...]:

@@ -36,6 +36,7 @@ from hadoctor.facts.logs.scan import (
     Scan,
 )
 from hadoctor.facts.logs.unread import is_from_cluster
+from hadoctor.host_name import comparable_name, short_name
 
 MAX_HOSTS = 128
 _DAEMONS = (
@@ -147,10 +148,6 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
     )
 
 
-def _short_name(name: str) -> str:
-    return name if name[:1].isdigit() else name.partition(".")[0]
-
-
 def _is_from_cluster(line: ScannedLine) -> bool:
     return line.record.program.startswith(_DAEMONS)
 
@@ -158,7 +155,7 @@ def _is_from_cluster(line: ScannedLine) -> bool:
 def _line_hosts(lines: Sequence[ScannedLine]) -> list[str]:
     """Returns the host of each line. A line whose host is missing or `-` gets the host of the previous
     line."""
-    hosts = [_short_name(known_host(line.record.host))[:64] for line in lines]
+    hosts = [short_name(known_host(line.record.host))[:64] for line in lines]
     host = next((name for name in hosts if name not in ("", "-")), "")
     for index, name in enumerate(hosts):
         hosts[index] = host = host if name in ("", "-") else name
@@ -176,8 +173,8 @@ def _nodes_by_host(
 
     `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
     outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
-    spellings = {_short_name(name).lower(): name for name in listed}
-    listed_place = spellings.get(_short_name(log.place).lower())
+    spellings = {comparable_name(name): name for name in listed}
+    listed_place = spellings.get(comparable_name(log.place))
     nodes = {}
     for host in hosts:
         hostname = host or (next(iter(members)) if len(members) == 1 else "")
@@ -190,7 +187,7 @@ def _nodes_by_host(
         ):
             name = listed_place or log.place
         nodes[host] = name or (
-            "" if hostname in outsiders and hostname != _short_name(log.place) else hostname
+            "" if hostname in outsiders and hostname != short_name(log.place) else hostname
         )
     return nodes
 

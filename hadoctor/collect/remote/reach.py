@@ -20,6 +20,7 @@ from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import is_host
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ConnectionFailure
+from hadoctor.host_name import comparable_name
 from hadoctor.model.address import Literal, parse
 
 HEAD_START = 2.0
@@ -201,7 +202,7 @@ class ReachedHost(NamedTuple):
 
     def is_named(self, entry: NodelistEntry) -> bool:
         """Returns whether this host has the entry's name, apart from case and domain."""
-        return _short_name(entry.name) == _short_name(self.hostname)
+        return comparable_name(entry.name) == comparable_name(self.hostname)
 
     def find_entry(self, entries: Iterable[NodelistEntry]) -> NodelistEntry | None:
         """Returns the entry that describes this host, or None.
@@ -281,7 +282,3 @@ def _resolve_addresses(world: World, text: str) -> Iterator[str]:
             and is_host(str(address))
         ):
             yield str(address)
-
-
-def _short_name(name: str) -> str:
-    return name.lower().partition(".")[0]

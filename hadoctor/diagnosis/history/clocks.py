@@ -18,6 +18,7 @@ from hadoctor.diagnosis.history.incident import (
     merge_events,
 )
 from hadoctor.facts.logs.events import Event, NodeLog
+from hadoctor.host_name import comparable_name
 
 # All members log a new ring, a new version of the CIB or the result of a fencing at the same moment. So the
 # difference between their time stamps is the difference between their clocks.
@@ -309,7 +310,9 @@ def with_cluster_names(logs: Sequence[NodeLog]) -> list[NodeLog]:
     names_by_id, assigned, result = stated_names(logs), {log.node for log in logs}, []
     for log in logs:
         same_host = [
-            name for name in sorted(cluster_names) if _short_name(name) == _short_name(log.node)
+            name
+            for name in sorted(cluster_names)
+            if comparable_name(name) == comparable_name(log.node)
         ]
         name = names_by_id.get(_local_node_id(log)) or next(iter(same_host), "")
         if log.node not in cluster_names and name in cluster_names and name not in assigned:
@@ -323,8 +326,8 @@ def with_cluster_names(logs: Sequence[NodeLog]) -> list[NodeLog]:
 def node_names_by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
     """Returns the node names by ID, as far as the logs state them or allow inferring them."""
     stated = stated_names(logs)
-    known = {_short_name(log.node): log.node for log in logs}
-    names = {number: known.get(_short_name(name), name) for number, name in stated.items()}
+    known = {comparable_name(log.node): log.node for log in logs}
+    names = {number: known.get(comparable_name(name), name) for number, name in stated.items()}
     names |= {number: log.node for log in logs if (number := _local_node_id(log))}
     losses = merge_events(logs, _LOST_NODE_FIELDS)
     # corosync logs the ID of a node that left, and the resource manager logs its name soon afterwards. If
@@ -344,10 +347,6 @@ def node_names_by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
 def placeholder_name(number: str) -> str:
     """Returns the placeholder for a node of which only the ID is known."""
     return f"node ID {number}"
-
-
-def _short_name(name: str) -> str:
-    return name.partition(".")[0].lower()
 
 
 def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:

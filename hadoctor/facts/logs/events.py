@@ -39,6 +39,7 @@ from hadoctor.facts.logs.failures import (
 )
 from hadoctor.facts.logs.records import DAY, QUARTER_HOUR, Record, wall_time
 from hadoctor.facts.logs.unread import Trouble, after_level, states_level, trouble_in
+from hadoctor.host_name import short_name
 from hadoctor.util.secrets import mask_secrets
 
 __all__ = [
@@ -435,7 +436,7 @@ def masked_log(log: ActionLog) -> ActionLog:
 def failed_executions(records: Sequence[Record], node: str = "") -> list[Execution]:
     """Returns the latest actions that failed on a node, or on any."""
     failed = (run for run in executions(records) if run.failed)
-    own = [run for run in failed if node in ("", run.node.partition(".")[0])]
+    own = [run for run in failed if node in ("", short_name(run.node))]
     return own[-MAX_EXPLAINED_ACTIONS:]
 
 

@@ -12,6 +12,8 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.host_name import short_name
+
 if TYPE_CHECKING:
     SearchKey = tuple[str, list[list[str]], str, int]
     """The search key of a wording in the catalogue: its clue (a text that every matching line contains),
@@ -52,7 +54,7 @@ class Record(NamedTuple):
 def known_host(host: str) -> str:
     """Returns the host name, or an empty string for localhost. Syslog and shells keep that name if they
     started before the host got its real name."""
-    return "" if host.partition(".")[0] == "localhost" else host
+    return "" if short_name(host) == "localhost" else host
 
 
 def read_text_log(

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, compared, never_compared
 from hadoctor.facts.logs.failures import ActionLog, FailedAction
 from hadoctor.facts.logs.records import wall_time
+from hadoctor.host_name import short_name
 from hadoctor.phrase import listed
 
 EXIT_CODE_NAMES = {
@@ -186,7 +187,7 @@ def relevant_attributes(attributes: Iterable[Attribute]) -> tuple[Attribute, ...
 
 def is_real_name(node: str) -> bool:
     """Returns whether a node in pasted text has a name, and not just an ID or a blanked name."""
-    return bool(re.fullmatch(r"(?i)(?!(?:x+|\d+|redacted)$)\w[\w-]*", node.partition(".")[0]))
+    return bool(re.fullmatch(r"(?i)(?!(?:x+|\d+|redacted)$)\w[\w-]*", short_name(node)))
 
 
 class NoCluster(NamedTuple):

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hadoctor.facts.compared import NOT_COMPARED, compared, never_compared
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, CoveredPeriod, Event, NodeLog
+from hadoctor.host_name import short_name
 
 SAME_EVENT_SECONDS = 5.0
 """Seconds within which all daemons log the same event."""
@@ -189,7 +190,7 @@ class RecentLog(NamedTuple):
     """False if lines may be missing or were not understood."""
 
     def of_node(self, node: str) -> NodeLog:
-        return NodeLog(node.partition(".")[0], self.events, self.covered, self.zone, self.names)
+        return NodeLog(short_name(node), self.events, self.covered, self.zone, self.names)
 
 
 @compared(

@@ -27,6 +27,7 @@ from hadoctor.generate.description import (
 from hadoctor.generate.read_nodes import ADDRESS_KEYS
 from hadoctor.generate.values import Form
 from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
+from hadoctor.host_name import comparable_name
 
 # What SAP HANA and the central services of S/4HANA have in common.
 
@@ -269,7 +270,7 @@ def _read_instance(
     section.allow("instance", "hostname", *ADDRESS_KEYS, "parameters")
     number = section.required("instance", INSTANCE)
     hostname = section.required("hostname", _HOSTNAME)
-    if hostname.lower() in (node.name.partition(".")[0].lower() for node in cluster.nodes):
+    if hostname.lower() in (comparable_name(node.name) for node in cluster.nodes):
         section.values.report_value(
             (*section.path, "hostname"), f"'{hostname}' is a node: use the name of the floating IP"
         )

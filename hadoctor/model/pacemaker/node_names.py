@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
+from hadoctor.host_name import comparable_name, short_name
 from hadoctor.model import address, links
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
@@ -74,8 +75,8 @@ class NodeNames:
         from hadoctor.source import suggest
 
         names = {**self.remote, **self.members}
-        short = name.lower().partition(".")[0]
-        matches = [node for key, node in names.items() if key.partition(".")[0] == short]
+        short = comparable_name(name)
+        matches = [node for key, node in names.items() if short_name(key) == short]
         if len(matches) == 1:
             return matches[0]
         suggestion = suggest(name, list(names.values()), 2)

@@ -55,6 +55,7 @@ from hadoctor.facts.node.cluster import (
     without_instance_number,
 )
 from hadoctor.facts.node.log import Log
+from hadoctor.host_name import short_name
 
 ORIGIN = "the pasted log"
 MAX_EXPLAINED_FAILURES = 20
@@ -258,7 +259,7 @@ def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> 
     agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
 
     def explained(failure: Failure) -> Failure:
-        if node and failure.node.partition(".")[0] != node:
+        if node and short_name(failure.node) != node:
             return failure
         action, records = failed_action(failure), _all_records(text, now)
         if not any(abs(record.time - action.time) < MAX_FAILURE_DELAY for record in records):
