@@ -27,6 +27,7 @@ from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.compared import COMPARISON_SPECS, ComparisonSpec, Field, Nature, SymptomTopic
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.gaps import Gaps
+from hadoctor.facts.stored_names import stored_name
 from hadoctor.finding import Hint, HintKind
 from hadoctor.host_name import short_name
 from hadoctor.model import address
@@ -133,14 +134,15 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
     # gets the record as its value.
     for name, value in {**dict.fromkeys(declared.fields, record), **record._asdict()}.items():
         field = declared.fields.get(name, Field(nature=declared.nature))
-        child = parent.with_field(field)._replace(collection=f"{parent.collection}/{name}")
-        saved = saved_record.get(name) if isinstance(saved_record, dict) else None
+        stored = stored_name(kind, name)
+        child = parent.with_field(field)._replace(collection=f"{parent.collection}/{stored}")
+        saved = saved_record.get(stored) if isinstance(saved_record, dict) else None
         # The title has already put this field into the label.
         is_in_label = f"{{{name}}}" in declared.title and f"{value}" in parent.label
         # VARYING is for counters, times and the like, which always differ.
         if child.nature is Nature.VARYING or is_in_label or isinstance(value, Unknown):
             continue
-        if isinstance(saved_record, dict) and name in record._fields and name not in saved_record:
+        if isinstance(saved_record, dict) and name in record._fields and stored not in saved_record:
             continue
         if field.convert:
             value, saved = field.convert(value), None
@@ -150,9 +152,9 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
             label = _join_label(parent.label, field.words, title)
             yield from _record_items(value, child._replace(label=label), saved)
         elif isinstance(value, (tuple, Mapping)):
-            yield from _collection_items(value, child, field, name.replace("_", " "), saved)
+            yield from _collection_items(value, child, field, stored.replace("_", " "), saved)
         elif value is not None and not _is_counter(value, kind):
-            label = _join_label(parent.label, field.words or name.replace("_", " "))
+            label = _join_label(parent.label, field.words or stored.replace("_", " "))
             yield child._replace(label=label, value=_format_value(value), collection="")
 
 

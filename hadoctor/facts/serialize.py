@@ -14,6 +14,7 @@ from functools import cache
 from typing import Any
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.stored_names import stored_fields, stored_name
 from hadoctor.facts.wire import dump_unknown, load_unknown
 
 NUMBER_LIMIT = 1 << 63
@@ -47,10 +48,9 @@ def dump(value: Any) -> Any:
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, tuple):
-        names = getattr(value, "_fields", None)
-        if names is None:
-            return [dump(item) for item in value]
-        return {name: dump(getattr(value, name)) for name in names}
+        if hasattr(value, "_fields"):
+            return {name: dump(item) for name, item in stored_fields(value).items()}
+        return [dump(item) for item in value]
     if isinstance(value, dict):
         return {str(key): dump(item) for key, item in value.items()}
     if value is None or isinstance(value, (str, int, float, bool)):
@@ -121,7 +121,7 @@ def _enum_reader(kind: type[Enum]) -> Reader:
 
 
 def _union_reader(kinds: tuple[Any, ...]) -> Reader:
-    choices = [(frozenset(getattr(kind, "_fields", ())), _reader_for(kind)) for kind in kinds]
+    choices = [(frozenset(_fields_by_stored_name(kind)), _reader_for(kind)) for kind in kinds]
 
     def read(data: Any) -> Any:
         ordered = choices
@@ -175,7 +175,12 @@ def _tuple_reader(*kinds: Any) -> Reader:
     return read
 
 
+def _fields_by_stored_name(kind: Any) -> dict[str, str]:
+    return {stored_name(kind, field): field for field in getattr(kind, "_fields", ())}
+
+
 def _named_tuple_reader(kind: Any) -> Reader:
+    field_of = _fields_by_stored_name(kind)
     readers: dict[str, Reader] = {}
 
     def read(data: Any) -> Any:
@@ -188,17 +193,17 @@ def _named_tuple_reader(kind: Any) -> Reader:
             raise LoadError("is not an object")
         if not readers:  # built on first use, because a type can contain itself
             hints = typing.get_type_hints(kind)
-            readers.update((name, _reader_for(hints[name])) for name in kind._fields)
+            readers.update((name, _reader_for(hints[field])) for name, field in field_of.items())
         fields = {}
         try:
             for name, item in data.items():
                 if name in readers:
-                    fields[name] = readers[name](item)
+                    fields[field_of[name]] = readers[name](item)
         except LoadError as error:
             raise error.within(f".{name}") from None
         if len(fields) < len(readers):
-            for name in kind._fields:
-                if name not in fields and name not in kind._field_defaults:
+            for name, field in field_of.items():
+                if field not in fields and field not in kind._field_defaults:
                     raise LoadError(f"lacks the field {name!r}")
         return kind(**fields)
 

@@ -9,6 +9,7 @@ from enum import Enum
 from typing import Any
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.stored_names import stored_fields
 
 # Converts `Unknown` to JSON and back: `{"unknown": "why", "kind": "no file"}`.
 
@@ -98,7 +99,7 @@ def _to_json_data(value: Any) -> Any:
     if isinstance(value, bytes):
         return {_BYTES_KEY: b2a_base64(value, newline=False).decode("ascii")}
     if hasattr(value, "_asdict"):
-        value = value._asdict()
+        value = stored_fields(value)
     if isinstance(value, dict):
         return {key: _to_json_data(item) for key, item in value.items()}
     return [_to_json_data(item) for item in value] if isinstance(value, (list, tuple)) else value
