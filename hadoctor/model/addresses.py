@@ -121,7 +121,9 @@ def address_uses(corosync: Corosync) -> Iterator[AddressUse]:
     broadcast = any(link.broadcast for link in corosync.links)
     # 2.x reads the multicast address only with udp.
     reads_mcastaddr = corosync.transport == "udp" and not broadcast if is_v2 else True
-    for link in corosync.links if is_v2 or corosync.possible_local_nodes else ():
+    if not is_v2 and not corosync.possible_local_nodes:
+        return
+    for link in corosync.links:
         bind = link.keys.get("bindnetaddr")
         if bind and link.number not in nodelist_links:
             yield AddressUse(

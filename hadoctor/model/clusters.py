@@ -102,8 +102,10 @@ def _nodelist_keys(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[int,
 
     Such hosts are one cluster, whatever their files call it. But a host name that occurs twice indicates
     two clusters in separate networks, such as a copy for tests."""
+    if not hosts:
+        return {}
     files_by_nodelist: dict[Hashable, list[int]] = {}
-    for number, file in enumerate(files if hosts else ()):
+    for number, file in enumerate(files):
         if len(file.nodes) > 1:
             files_by_nodelist.setdefault(
                 frozenset(map(_label_and_addresses, file.nodes)), []
@@ -130,8 +132,9 @@ def _grouping_keys(file: Corosync, examined_together: bool) -> Iterator[Hashable
     if not file.nodes:
         if name:
             yield name
+            return
         # Without a name and nodes, only the multicast group identifies the cluster.
-        for group in multicast_groups(file) if not name else ():
+        for group in multicast_groups(file):
             yield name, group.address, group.ports
         return
     has_example_names = name in EXAMPLE_CLUSTER_NAMES or all(

@@ -224,7 +224,9 @@ def _invalid_part(
         if illegal_characters(section.name):
             return "section", section.name_span
         section = parents[id(section)][0]
-    for child in parent.children if id(parent) in parents else ():
+    if id(parent) not in parents:
+        return "short", pair.key_span
+    for child in parent.children:
         if (
             isinstance(child, Pair)
             and child.key in ("subsys", "name")

@@ -252,9 +252,10 @@ def split_into_edits(old: Objects, new: Objects) -> list[Parts]:
     edits: list[tuple[set[str], list[ObjectPart]]] = []
     for part in parts:
         names, group = _linking_resources(part, old, new, replaced), [part]
-        for linked_edit in [edit for edit in edits if edit[0] & names] if names else ():
-            edits.remove(linked_edit)
-            names, group = names | linked_edit[0], linked_edit[1] + group
+        if names:
+            for linked_edit in [edit for edit in edits if edit[0] & names]:
+                edits.remove(linked_edit)
+                names, group = names | linked_edit[0], linked_edit[1] + group
         edits.append((names, group))
     return [tuple(group) for _, group in edits]
 

@@ -117,14 +117,16 @@ def statement_of(command: str) -> str:
 
 def group_changes(source: Source) -> Iterator[re.Match[str]]:
     """Yields the commands `modgroup GROUP add|remove MEMBER [before|after NEIGHBOUR]` of a session."""
+    if b"modgroup" not in source.data:
+        return
     # `unwrap` has blanked out the commands in `source.text`.
-    text = source.data.decode("latin-1") if b"modgroup" in source.data else ""
+    text = source.data.decode("latin-1")
     gap = r"""["']?(?:[ \t]|\\\r?\n)+["']?"""
     command = (
         rf"(?m)^(?P<prefix>[^\n]{{0,200}}?)modgroup{gap}(?P<group>[\w.-]+){gap}(?P<verb>add|remove)"
         rf"{gap}(?P<member>[\w.-]+)(?:{gap}(?P<side>before|after){gap}(?P<neighbour>[\w.-]+))?"
     )
-    for match in re.finditer(command, text) if text else ():
+    for match in re.finditer(command, text):
         if match["prefix"].strip() in ("", "configure") or re.fullmatch(_CRM_LINE, match["prefix"]):
             yield match
 

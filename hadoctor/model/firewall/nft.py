@@ -158,7 +158,9 @@ def _strings(value: Any) -> list[str]:
 
 def _updated_sets(expressions: Any) -> Iterator[str]:
     """Yields the names of the sets to which a rule's statements add elements."""
-    for statement in expressions if isinstance(expressions, list) else ():
+    if not isinstance(expressions, list):
+        return
+    for statement in expressions:
         for kind in ("set", "map"):
             inner = statement.get(kind) if isinstance(statement, dict) else None
             name = inner.get(kind, inner.get("set")) if isinstance(inner, dict) else None

@@ -531,7 +531,9 @@ def targets_for_cib(
 
 def _dc_version(configuration: Element | None) -> Release:
     properties = None if configuration is None else configuration.first("crm_config")
-    for pair in () if properties is None else properties.walk():
+    if properties is None:
+        return ()
+    for pair in properties.walk():
         if pair.get("name") == "dc-version":
             return leading_release(pair.get("value") or "")
     return ()

@@ -272,8 +272,10 @@ def _resolve_pairs(
 def reversed_colocations(pacemaker: Pacemaker) -> Iterator[ConstraintPair]:
     """Yields the pairs of mandatory colocations whose follower has to start before its leader. The follower
     then stops wherever the resource that builds on it cannot run."""
+    if not pacemaker.orders:
+        return
     graphs = pacemaker.cached(ConstraintGraphs)
-    for pair in pacemaker.cached(colocation_pairs) if pacemaker.orders else ():
+    for pair in pacemaker.cached(colocation_pairs):
         if (
             pair.score == values.INFINITY
             and starts_before(graphs.mandatory, pair.follower, pair.leader)
@@ -387,8 +389,10 @@ def _needs_by_path(pacemaker: Pacemaker) -> Iterator[StorageNeed]:
     for service in pacemaker.services:
         for path in _provided_paths(service):
             providers.setdefault(path.rstrip("/"), []).append(service)
-    agents = Counter(service.agent for service in pacemaker.services if providers)
-    for user in pacemaker.services if providers else ():
+    if not providers:
+        return
+    agents = Counter(service.agent for service in pacemaker.services)
+    for user in pacemaker.services:
         # A symbolic link can be made before its target exists.
         if is_agent(user, "ocf:heartbeat:symlink"):
             continue

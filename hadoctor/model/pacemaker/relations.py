@@ -492,13 +492,17 @@ def mandatory_dependencies(pacemaker: Pacemaker) -> dict[str, list[MandatoryDepe
 
 def _group_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDependency]]:
     for group in pacemaker.resources.values():
-        for earlier, later in pairwise(group.children) if group.kind == "group" else ():
+        if group.kind != "group":
+            continue
+        for earlier, later in pairwise(group.children):
             yield later.id, MandatoryDependency("group", group.id, earlier.id)
 
 
 def _order_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDependency]]:
     for order in pacemaker.orders:
-        for first, second in order.pairs() if order.mode == "Mandatory" else ():
+        if not order.is_mandatory:
+            continue
+        for first, second in order.pairs():
             awaited = first.role or "start"
             # Without sets, `then-action` defaults to `first-action`. The action of a set defaults to start.
             action = second.role or ("start" if second.set else awaited)

@@ -197,7 +197,9 @@ class Resource:
         for block in owner.all("operations"):
             reference = block.get("id-ref")
             resolved = block if reference is None else self._find(reference)
-            for op in resolved.all("op") if resolved is not None else ():
+            if resolved is None:
+                continue
+            for op in resolved.all("op"):
                 if not op.children:
                     yield ConfiguredOperation(op, NO_SETTINGS, NO_SETTINGS)
                     continue

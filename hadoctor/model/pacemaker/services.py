@@ -254,7 +254,9 @@ def floating_addresses_by_service(pacemaker: Pacemaker) -> dict[str, list[Floati
     addresses = {top: list(own) for top, own in by_top.items()}
     resolve = make_name_resolver(pacemaker)
     for colocation in pacemaker.colocations:
-        for pair in constraint_pairs(colocation) if (colocation.score or 0) > 0 else ():
+        if (colocation.score or 0) <= 0:
+            continue
+        for pair in constraint_pairs(colocation):
             first, second = (
                 {part.outermost.id for part in resolve(member.name)} for member in pair
             )
@@ -302,8 +304,8 @@ def service_units(resource: Resource) -> tuple[str, ...]:
 def service_files(resource: Resource) -> Iterator[str]:
     """Yields the configuration files of a resource that must be equal on all nodes that can run it. A path
     that ends with a slash stands for all files in that folder."""
-    entry = _entry_of(resource)
-    yield from entry.compared if entry else ()
+    if entry := _entry_of(resource):
+        yield from entry.compared
 
 
 # Lookup tables from the built-in entries. The probes read the first two: the units of each agent, and the
@@ -377,7 +379,8 @@ def _agent_path(agent: AgentSpec | None) -> Iterator[str]:
     if agent and "/" not in agent.name:
         ocf = f"/usr/lib/ocf/resource.d/{agent.provider}"
         folder = {"ocf": ocf, "stonith": "/usr/sbin", "lsb": "/etc/init.d"}.get(agent.class_)
-        yield from [f"{folder}/{agent.type}"] if folder else []
+        if folder:
+            yield f"{folder}/{agent.type}"
 
 
 def _system_service_paths(agent: AgentSpec | None) -> Iterator[str]:

@@ -81,7 +81,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
             for name, value in attributes.items():
                 if name in form.references:
                     references.append(Reference(element, name, value.text.strip(XML_WHITESPACE)))
-        for child in reversed(element.children) if element.children else ():
+        for child in reversed(element.children):
             spec = form.children.get(child.tag)
             if spec is None:
                 misplaced_ids.update(part.id for part in child.walk())

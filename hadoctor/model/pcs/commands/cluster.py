@@ -302,9 +302,11 @@ def _level_selectors(cib: Cib, words: Sequence[Word]) -> list[dict[str, Word]]:
 def _remove_levels(cib: Cib, wanted: Mapping[str, Word]) -> bool:
     """Removes the fencing levels that have these attributes. Returns whether there were any."""
     section = cib.configuration.first("fencing-topology")
+    if section is None:
+        return False
     levels = [
         level
-        for level in (() if section is None else cib.scan_children(section))
+        for level in cib.scan_children(section)
         if all(level.get(name) == value.text for name, value in wanted.items())
     ]
     for level in levels:

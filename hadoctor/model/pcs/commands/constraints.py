@@ -181,11 +181,12 @@ def _parse_action_and_resource(
     invocation: Invocation, words: Sequence[Word]
 ) -> tuple[Word | str, Word, Sequence[Word]]:
     """Parses `[ACTION] RESOURCE`. Returns the action, the resource and the remaining words."""
-    has_action = bool(words) and words[0].text in _ACTIONS
-    # As a number, `has_action` is the index of the resource.
-    if len(words) <= has_action:
+    action: Word | str = "start"
+    if words and words[0].text in _ACTIONS:
+        action, words = words[0], words[1:]
+    if not words:
         raise InvalidCommandError("a resource is missing", invocation.at)
-    return words[0] if has_action else "start", words[has_action], words[has_action + 1 :]
+    return action, words[0], words[1:]
 
 
 @command("constraint colocation add")

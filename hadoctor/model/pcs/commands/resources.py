@@ -271,7 +271,9 @@ def remove_operation(cib: Cib, invocation: Invocation) -> None:
         return
     (wanted,) = resources.parse_operations(None, invocation.words[1:])
     primitive = resources.require_resource(cib, invocation, name, "primitive")
-    for op in resources.operations_named(primitive, wanted.name.text) if primitive else ():
+    if primitive is None:
+        return
+    for op in resources.operations_named(primitive, wanted.name.text):
         attributes = {
             key: value.text for key, value in op.attributes.items() if key not in ("id", "name")
         }

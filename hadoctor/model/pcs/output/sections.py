@@ -386,7 +386,9 @@ def _match_words(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None
 def _add_sentence(cib: CibBuilder, parent: Element, entry: OutlineEntry, section: str) -> None:
     """Adds a constraint that is printed as a sentence, such as `start a then start b`."""
     tokens = plain_words(entry.items)
-    for tag, pattern in _SENTENCES if len(tokens) <= _MAX_SENTENCE_WORDS else ():
+    if len(tokens) > _MAX_SENTENCE_WORDS:
+        raise unexpected_entry(entry)
+    for tag, pattern in _SENTENCES:
         captured = _match_words(pattern, tokens)
         if captured is None or section not in ("", tag):
             continue

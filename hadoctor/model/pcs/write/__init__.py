@@ -149,17 +149,19 @@ def property_steps(nvset: Element, targets: Targets) -> Steps:
 
 def defaults_steps(nvset: Element, section: Element, pcs: Target) -> Steps:
     for_operations = section.tag == "op_defaults"
-    # Here and below, `[word] * condition` includes the word only if the condition is true.
-    head = ["resource", *["op"] * for_operations, "defaults"]
+    head = ["resource", "op", "defaults"] if for_operations else ["resource", "defaults"]
     allow_only(nvset, ("score",), ("nvpair", "rule"))
     rules, settings = list(nvset.all("rule")), format_pairs(nvset)
     if len(section.children) == 1 and not rules and nvset.get("score") is None:
         if settings:
-            yield pcs_call(*head, *["update"] * pcs.since("0.10.7"), *settings)
+            verb = ["update"] if pcs.since("0.10.7") else []
+            yield pcs_call(*head, *verb, *settings)
         return
     if rules[1:] or not pcs.since("0.10.7"):
         raise NoCommandError("this set of defaults")
-    allowed = ["date_expression", "rsc_expression", *["op_expression"] * for_operations]
+    allowed = ["date_expression", "rsc_expression"]
+    if for_operations:
+        allowed.append("op_expression")
     rule_words = [text for rule in rules for text in rule_arguments(rule, allowed, pcs)]
     for text in rule_words:
         # No word of the rule may look like a keyword of the command, or like an option.

@@ -263,9 +263,8 @@ class ConstraintWriter:
         negative = [index for index, text in enumerate(words) if text.startswith("-")]
         if negative and self.pcs.since("0.10.8"):
             first = negative[0]
-            return pcs_call(
-                "constraint", *words[:first], *["--force"] * force, "--", *words[first:]
-            )
+            options = ["--force"] if force else []
+            return pcs_call("constraint", *words[:first], *options, "--", *words[first:])
         return pcs_call("constraint", *words, force=force)
 
     def _location_steps(self, constraint: Element, force: bool) -> Steps:
