@@ -25,7 +25,6 @@ class Literal(NamedTuple):
 
     # The next two predicates use bit operations, because they run for every address of every file. With
     # netaddr they would take about ten times as long, and every check would have to import it.
-
     @property
     def multicast(self) -> bool:
         """Returns whether the address is in 224.0.0.0/4 or ff00::/8."""

@@ -1,7 +1,4 @@
-"""IP networks, and the addresses in a corosync.conf that corosync resolves.
-
-The file alone does not say on which node it is used. `Corosync.local` is the node that is assumed to be the
-local one, and `Corosync.possible_local_nodes` are all nodes that can be the local one."""
+"""The addresses in a corosync.conf that corosync resolves, and the effect if it cannot."""
 
 from __future__ import annotations
 
@@ -13,9 +10,6 @@ from hadoctor.model.address import Literal
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link, NodelistNode
-
-# netaddr does the network arithmetic. It is imported on first use, because the import takes a tenth of a
-# check's time.
 
 BITS = {4: 32, 6: 128}
 """The length of an address in bits, by family."""
@@ -85,9 +79,6 @@ def is_bindnetaddr_overridden(corosync: Corosync, number: int) -> bool:
     has no effect."""
     candidates = corosync.possible_local_nodes if corosync.reads_nodelist else ()
     return bool(candidates) and all(number in node.addresses for node in candidates)
-
-
-# All addresses in a file that corosync resolves, and the effect if it cannot.
 
 
 class AddressUse(NamedTuple):

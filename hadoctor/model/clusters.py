@@ -1,8 +1,7 @@
-"""Groups corosync.conf files by cluster, and finds conflicts between clusters and differences within a
-cluster.
+"""Groups corosync.conf files by cluster.
 
-To stay fast with many files, it finds equal values by dictionary look-ups, and never compares every pair of
-files."""
+To stay fast with many files, it finds equal values by dictionary look-ups, and never compares every
+pair of files."""
 
 from __future__ import annotations
 
@@ -240,7 +239,6 @@ def derived_mcastaddr(name: str, link: int, family: int) -> address.Literal | No
 def _local_family(file: Corosync) -> int:
     """Returns the family of the local address; if that is unknown, the family that ip_version prefers."""
     link0 = next((link for link in file.links if link.number == 0), None)
-    # `Link.local` is the address on that link of the node that is assumed to be the local one.
     local_entry = link0 and (link0.local or link0.keys.get("bindnetaddr"))
     parsed = address.parse(local_entry.text) if local_entry and file.target.since("3.0") else None
     return parsed.family if isinstance(parsed, address.Literal) else file.families[0]
@@ -312,8 +310,6 @@ def is_globally_unique(literal: address.Literal) -> bool:
     ip = literal.to_netaddr()
     return not any(ip in network for network in _non_unique_networks())
 
-
-# Settings that differ between the files of one cluster, compared as corosync reads them.
 
 SHARED_SECTIONS = ("totem", "nodelist", "quorum")
 """Sections that must be equal on all nodes; logging, system, uidgid and resources may differ."""
@@ -399,7 +395,7 @@ class _PlaceFinder:
     through the file, so the result is cached."""
 
     def __init__(self) -> None:
-        self.known: dict[tuple[Corosync, str], Span] = {}
+        self.section_places: dict[tuple[Corosync, str], Span] = {}
         """The place of each section, by file and section name."""
 
     def __call__(self, key: Key, setting: EffectiveValue) -> Span:
@@ -408,9 +404,9 @@ class _PlaceFinder:
         if setting.section:
             return setting.section.head_span
         section = key[0].partition(".")[0] or "nodelist"
-        if (setting.file, section) not in self.known:
-            self.known[setting.file, section] = setting.file.place(section)
-        return self.known[setting.file, section]
+        if (setting.file, section) not in self.section_places:
+            self.section_places[setting.file, section] = setting.file.place(section)
+        return self.section_places[setting.file, section]
 
 
 class _NodeLabels:
@@ -418,25 +414,27 @@ class _NodeLabels:
     a name, or with a name that no other file has, gets the name of the first node with the same address."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self.names: dict[Corosync, set[str]] = {}
+        self.names_by_file: dict[Corosync, set[str]] = {}
         """The node names in each file."""
         self.names_by_address: dict[str, str] = {}
         """The first node name that any file has for each ring0_addr."""
         for file in cluster.files:
-            self.names[file] = {node.name.text for node in file.nodes if node.name}
+            self.names_by_file[file] = {node.name.text for node in file.nodes if node.name}
             for node in file.nodes:
                 if node.name and 0 in node.addresses:
                     self.names_by_address.setdefault(node.addresses[0].text, node.name.text)
-        self.files = Counter(name for names in self.names.values() for name in names)
+        self.file_counts = Counter(name for names in self.names_by_file.values() for name in names)
         """The number of files that have each node name."""
 
     def label(self, file: Corosync, node: NodelistNode) -> str:
         ring = node.addresses.get(0)
         name_by_address = self.names_by_address.get(ring.text) if ring else None
-        if name_by_address is None or name_by_address in self.names[file]:
+        if name_by_address is None or name_by_address in self.names_by_file[file]:
             return node.label
         return (
-            name_by_address if node.name is None or self.files[node.name.text] == 1 else node.label
+            name_by_address
+            if node.name is None or self.file_counts[node.name.text] == 1
+            else node.label
         )
 
 

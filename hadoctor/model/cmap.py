@@ -20,7 +20,7 @@ from hadoctor.target import Target
 
 PATH_MAX = 255
 """Corosync rejects paths of this length or more."""
-_KEY_CHARACTERS = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:")
+KEY_CHARACTERS = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:")
 
 # The state sections: those that put corosync's parser into a state of its own, which changes how the keys
 # inside them are read. All other sections keep the state of the enclosing section.
@@ -117,7 +117,7 @@ class Cmap(NamedTuple):
 
 def load(document: Document, target: Target) -> Cmap:
     loader = _Loader(schema_for(target))
-    loader.section(document.root)
+    loader.read_tree(document.root)
     return Cmap(
         {entry.path: entry for entry in loader.stored},
         tuple(loader.stored),
@@ -127,14 +127,14 @@ def load(document: Document, target: Target) -> Cmap:
 
 
 class _Frame:
-    """An open section during the walk. `node` is the section, `state` the path of the innermost state
-    section (see `_STATE_SECTIONS`), and `todo` yields the children that are not read yet."""
+    """An open section during the walk. `node` is the section, and `state` the path of the innermost
+    state section (see `_STATE_SECTIONS`)."""
 
     def __init__(self, node: Section, path: str, state: str) -> None:
         self.node = node
         self.path = path
         self.state = state
-        self.todo = iter(node.children)
+        self.unread_children = iter(node.children)
 
 
 class _Loader:
@@ -170,25 +170,25 @@ class _Loader:
         self.names: dict[str, str] = {}
         """The values of that section's `subsys` and `name` keys."""
 
-    def section(self, root: Section) -> None:
+    def read_tree(self, root: Section) -> None:
         """Reads a section and everything inside it."""
         stack = [_Frame(root, "", "")]
         while stack:
             frame = stack[-1]
-            for child in frame.todo:
+            for child in frame.unread_children:
                 if isinstance(child, Pair):
-                    self.pair(child, frame)
+                    self.read_pair(child, frame)
                 elif isinstance(child, Section):
-                    inner = self.begin(child, frame)
+                    inner = self.open_section(child, frame)
                     if inner is not None:
                         stack.append(inner)
                         break
             else:
                 stack.pop()
                 if stack:
-                    self.end(frame)
+                    self.close_section(frame)
 
-    def begin(self, node: Section, parent: _Frame) -> _Frame | None:
+    def open_section(self, node: Section, parent: _Frame) -> _Frame | None:
         """Opens a section and returns its frame; None if its path is too long."""
         path = f"{parent.path}.{node.name}" if parent.path else node.name
         if len(parent.path) + len(node.name) + 1 >= PATH_MAX:
@@ -213,7 +213,7 @@ class _Loader:
             self.faults.append(CmapFault(FaultKind.SUBSECTION, node.name_span, path, section=node))
         return _Frame(node, path, state)
 
-    def pair(self, pair: Pair, frame: _Frame) -> None:
+    def read_pair(self, pair: Pair, frame: _Frame) -> None:
         """Stores a key, or collects it until its section ends."""
         key, path, state = pair.key, frame.path, frame.state
         full_path = f"{path}.{key}" if path else key
@@ -228,7 +228,7 @@ class _Loader:
         section = path if self.tracks_nesting or state not in ("nodelist.node", "uidgid") else state
         kind = self.schema.kind_of(section, key, state)
         option = self.schema.option(section, key)
-        value = self.value(kind, pair, full_path, option, frame)
+        value = self.typed_value(kind, pair, full_path, option, frame)
         if value is None:
             return
         # The sections between the state section and the key, such as `a.b.`; usually empty.
@@ -242,7 +242,7 @@ class _Loader:
                     self.interface[key] = entry
             case "totem.interface.member":
                 if key != "memberaddr":
-                    self.fault(FaultKind.FOREIGN_IN_MEMBER, pair, full_path, frame)
+                    self.record_fault(FaultKind.FOREIGN_IN_MEMBER, pair, full_path, frame)
                 self.members.append(entry)
             case "logging.logger_subsys" | "logging.logging_daemon":
                 name = subpath + key
@@ -251,7 +251,7 @@ class _Loader:
                 self.logging_entries.append(entry._replace(path=name))
             case "uidgid":
                 if subpath or key not in ("uid", "gid"):
-                    self.fault(FaultKind.FOREIGN_IN_UIDGID, pair, full_path, frame)
+                    self.record_fault(FaultKind.FOREIGN_IN_UIDGID, pair, full_path, frame)
                 else:
                     self.store_account(entry, key)
             case "nodelist.node":
@@ -260,7 +260,7 @@ class _Loader:
             case _:
                 self.store(entry, full_path)
 
-    def value(
+    def typed_value(
         self, kind: Kind, pair: Pair, path: str, option: Option | None, frame: _Frame
     ) -> int | str | None:
         """Returns the value converted to the type `kind`; records a fault and returns None if it is
@@ -269,24 +269,24 @@ class _Loader:
         if kind is Kind.DSCP:
             number = parse_dscp(text)
             if number is None:
-                self.fault(FaultKind.BAD_DSCP, pair, path, frame, option)
+                self.record_fault(FaultKind.BAD_DSCP, pair, path, frame, option)
             return number
         bounds = kind.bounds
         if bounds is None:
             return text
         number = strtol(text)
         if number is None:
-            self.fault(FaultKind.NOT_A_NUMBER, pair, path, frame, option)
+            self.record_fault(FaultKind.NOT_A_NUMBER, pair, path, frame, option)
             return None
-        # `bounds` has the lowest and the highest number of the type.
-        if kind is Kind.U64 and -bounds[1] <= number < 0:
-            return number + bounds[1] + 1  # strtoull takes a minus sign and wraps around
-        if not bounds[0] <= number <= bounds[1]:
-            self.fault(FaultKind.OUT_OF_RANGE, pair, path, frame, option)
+        lowest, highest = bounds
+        if kind is Kind.U64 and -highest <= number < 0:
+            return number + highest + 1  # strtoull takes a minus sign and wraps around
+        if not lowest <= number <= highest:
+            self.record_fault(FaultKind.OUT_OF_RANGE, pair, path, frame, option)
             return None
         return number
 
-    def fault(
+    def record_fault(
         self,
         kind: FaultKind,
         pair: Pair,
@@ -326,7 +326,7 @@ class _Loader:
         if is_storable(f"uidgid.config.{key}.{name}"):
             self.store(entry._replace(value=1), f"uidgid.config.{key}.{name}")
 
-    def end(self, frame: _Frame) -> None:
+    def close_section(self, frame: _Frame) -> None:
         """Closes a section and stores the keys that were collected in it."""
         is_state_section = frame.path == frame.state
         match frame.state:
@@ -394,10 +394,10 @@ class _Loader:
 
 
 _KEY_FAULTS = (FaultKind.FOREIGN_IN_UIDGID, FaultKind.FOREIGN_IN_MEMBER)
-"""The faults that are reported at the key of a line; `_Loader.fault` reports all others at the value."""
+"""The faults that are reported at the key of a line; all others are reported at the value."""
 
 
 def is_storable(path: str) -> bool:
     """Returns whether corosync can store a key of this name: it needs at least three characters, and only
     allowed ones."""
-    return 3 <= len(path) <= PATH_MAX and _KEY_CHARACTERS.issuperset(path)
+    return 3 <= len(path) <= PATH_MAX and KEY_CHARACTERS.issuperset(path)

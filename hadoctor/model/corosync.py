@@ -1,4 +1,4 @@
-"""A corosync.conf as corosync reads it: the stored map, the effective settings, and edits by key."""
+"""A corosync.conf as corosync reads it: the stored map and the effective settings."""
 
 from __future__ import annotations
 
@@ -233,9 +233,6 @@ class Corosync(CorosyncFile):
         return read_votes(self.cmap, self.nodes, self.target)
 
 
-# The cipher and hash for the traffic between the nodes, by release.
-
-
 class Crypto(NamedTuple):
     """The effective cipher and hash."""
 
@@ -292,10 +289,6 @@ def effective_crypto(
         hash_ = str(chosen_hash)
     return Crypto(cipher, hash_, known)
 
-
-# The effective timers of totem, with defaults and calculated values.
-#
-# All times are in milliseconds. The calculation is that of corosync, including its 32-bit overflows.
 
 DEFAULT_TOKEN_COEFFICIENT = 650
 _UINT32_MASK = 0xFFFFFFFF
@@ -387,8 +380,6 @@ def _to_uint32(number: float) -> int:
     return truncated & _UINT32_MASK
 
 
-# The effective settings of the logging section.
-
 _SUBSYS = re.compile(r"logging\.logger_subsys\.([^.]+)\.subsys")
 SUBSYS_MAX = 63
 """The maximum length of the name of a subsystem; corosync rejects longer names (rule COR042)."""
@@ -425,8 +416,6 @@ def logs_to(corosync: CorosyncFile, key: str) -> bool:
     return (LOGGING_DEFAULTS[key] if text is None else text) not in ("no", "off")
 
 
-# How corosync-qdevice reads quorum.device.
-
 DEFAULT_QDEVICE_ALGORITHM = "ffsplit"
 """The default of net.algorithm."""
 _OFF_WORDS = ("off", "no", "0")
@@ -436,8 +425,6 @@ def is_qdevice_switch_off(text: str) -> bool:
     """Returns whether a switch of corosync-qdevice is off."""
     return text.lower() in _OFF_WORDS
 
-
-# Counts the votes of a partition as votequorum does (corosync's exec/votequorum.c).
 
 UNKNOWN_ID = 0
 """The value of `VoteCount.tie_breaker` if there is a tie but the nodelist has no node ids."""
@@ -488,8 +475,6 @@ def count_votes(
     does not lower the expected votes either.
     """
     votes, initial = conf.votes, (started or conf).votes
-    # `votes.expected` is what corosync expects at startup, and `votes.expected_votes` the configured value
-    # (0 if it is not set).
     expected, device_votes = votes.expected, 0
     if votes.device and votes.device_votes is None:
         # Without configured votes, the device gets one vote less than all nodes together.
@@ -523,9 +508,6 @@ def _tie_breaker_id(conf: Corosync, started: Corosync) -> int:
     return max(ids) if choice == "highest" else min(ids)
 
 
-# Editing a corosync.conf by the keys of its map.
-
-
 def remove_keys(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
     """Returns the edits that remove these keys from the file. If a key is repeated, all its lines are
     removed, because an earlier line would apply otherwise."""
@@ -547,8 +529,6 @@ def set_key(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
     sections = corosync.sections(section)
     return (append(sections[0], f"{key}: {value}"),) if sections and sections[0].closed else ()
 
-
-# Writing a corosync.conf from the keys of a map: the reverse of `cmap.load`.
 
 _REPEATED_SECTIONS = ("node", "interface", "logger_subsys", "logging_daemon")
 """The sections that can occur several times. In a path of the map, their name is followed by a label for

@@ -1,4 +1,10 @@
-"""The differences between Linux distributions, and between cloud platforms."""
+"""What differs between Linux distributions: paths, units, packages and tools.
+
+Probes and the install script try the entries of all distributions and take what the host has, so they
+also work on derivatives. Advice uses only the host's own distribution: see `find_distribution`.
+
+The comment above an entry is its source. Spec files and units are those of OpenELA (Enterprise Linux 8
+and 9) and of openSUSE Factory."""
 
 from __future__ import annotations
 
@@ -6,14 +12,6 @@ from collections.abc import Callable, Collection, Iterable
 from typing import NamedTuple, TypeVar
 
 from hadoctor.command import Command, sh
-
-# What differs between Linux distributions: paths, units, packages and tools.
-#
-# Probes and the install script try the entries of all distributions and take what the host has, so
-# they also work on derivatives. Advice uses only the host's own distribution: see `find_distribution`.
-#
-# The comment above an entry is its source. Spec files and units are those of OpenELA (Enterprise
-# Linux 8 and 9) and of openSUSE Factory.
 
 T = TypeVar("T")
 
@@ -214,8 +212,6 @@ GUEST_AGENT_FILE = "/etc/default/instance_configs.cfg"
 EDITOR = sh("${EDITOR:-vi}")
 """An editor command that works on all distributions; only Debian has `editor`."""
 
-
-# Cloud platforms, and the values in their guides. The pages in `rules/cloud` name the sources.
 
 GUEST_AGENT_SETTINGS = (
     "ip_forwarding = false in [NetworkInterfaces] and target_instance_ips = false in [IpForwarding]"

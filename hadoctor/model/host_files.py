@@ -1,5 +1,4 @@
-"""Reads and edits files of the host that matter to a cluster: fstab, the hosts file, and the listen
-addresses in the configuration of a service."""
+"""The file systems that the host mounts at boot, from fstab(5) as systemd reads it."""
 
 from __future__ import annotations
 
@@ -8,8 +7,6 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.model.address import Literal, parse
-
-# The file systems that the host mounts at boot, from fstab(5) as systemd reads it.
 
 FSTAB = "/etc/fstab"
 _OCTAL_ESCAPE = re.compile(r"\\([0-7]{3})")
@@ -127,8 +124,6 @@ def _unescape_octal(word: str) -> str:
     return _OCTAL_ESCAPE.sub(lambda match: chr(int(match[1], 8)), word)
 
 
-# Edits of a hosts file that change only one name.
-
 _HOSTS_WORD = re.compile(r"[^ \t\v\f\r]+")
 HostsPair = tuple[str, str]
 """An address as written in a hosts file, and a name."""
@@ -137,14 +132,12 @@ HostsPair = tuple[str, str]
 def host_name_forms(text: str, entry: HostsPair) -> tuple[str, ...]:
     """Returns all forms of a name on the hosts lines of its address: the name itself, with a domain, and
     without its domain."""
+    address, name = entry
     forms: dict[str, None] = {}
     for line in text.split("\n"):
         words = [word[0] for word in _hosts_words(line)]
-        # `entry` is (address, name), and a line is an address followed by its names.
-        if words and words[0] == entry[0] and entry[1].lower() in map(str.lower, words[1:]):
-            forms |= {
-                word: None for word in words[1:] if _is_form_of(word.lower(), entry[1].lower())
-            }
+        if words and words[0] == address and name.lower() in map(str.lower, words[1:]):
+            forms |= {word: None for word in words[1:] if _is_form_of(word.lower(), name.lower())}
     return tuple(forms)
 
 
@@ -191,11 +184,6 @@ def add_hosts_lines(text: str, lines: Iterable[HostsPair], tag: str) -> str:
     separator = "" if not text or text.endswith("\n") else newline
     return f"{text}{separator}{added}"
 
-
-# The addresses that a service binds, from its configuration.
-#
-# Tested with haproxy 2.6.12, nginx 1.22.1 and Apache 2.4 on a host without the address: they do not start,
-# unless net.ipv4.ip_nonlocal_bind is set. Names and variables are ignored.
 
 SERVICE_CONFIG_FILES = {
     "haproxy": ("/etc/haproxy/haproxy.cfg",),

@@ -1,5 +1,8 @@
-"""Finds the names and values in a corosync.conf that corosync cannot use, and the stray text that makes
-them invalid."""
+"""Finds the values in a corosync.conf that their option does not allow, and the stage at which
+corosync rejects them.
+
+The parser checks a few words wherever they occur, even if a later key replaces them. All others are
+read from the finished map, however the key got there."""
 
 from __future__ import annotations
 
@@ -9,18 +12,13 @@ from functools import cache
 from typing import NamedTuple
 
 from hadoctor.finding import Blocks
-from hadoctor.model.cmap import _KEY_CHARACTERS, CmapFault, Entry, FaultKind
+from hadoctor.model.cmap import KEY_CHARACTERS, CmapFault, Entry, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile, logfiles
 from hadoctor.model.option import Kind, Option, parse_dscp, strtol
 from hadoctor.model.options import Schema
 from hadoctor.model.outline import outline
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Pair, Section
-
-# Text that gets into a value by mistake: comments, braces, quotes, variables of templates, and characters
-# that only look like ASCII.
-#
-# Texts are decoded as Latin-1 here, as in the syntax tree: one character is one byte.
 
 _COMMENT = re.compile(r"(?:[ \t]+|^)#|[ \t]+//|^//(?=[ \t])")
 _TEMPLATE = re.compile(r"\{\{[^{}\n]*\}\}|\{%[^}\n]*%\}|\{#.*?#\}|\$\{[^}\n]*\}|<%.*?%>")
@@ -60,10 +58,10 @@ def find_template_tag(text: str) -> str | None:
 
 def illegal_characters(name: str) -> str:
     """Returns the characters of a name that corosync does not allow, without duplicates."""
-    if _KEY_CHARACTERS.issuperset(name):
+    if KEY_CHARACTERS.issuperset(name):
         return ""
     return "".join(
-        dict.fromkeys(character for character in name if character not in _KEY_CHARACTERS)
+        dict.fromkeys(character for character in name if character not in KEY_CHARACTERS)
     )
 
 
@@ -158,9 +156,6 @@ def clean_value(value: str) -> str:
     return text if inner is None else inner.strip()
 
 
-# Names of keys and sections that corosync cannot store.
-
-
 class BadName(NamedTuple):
     """A path that corosync cannot store.
 
@@ -235,11 +230,6 @@ def _invalid_part(
             return "value", child.value_span
     return "short", pair.key_span
 
-
-# Values that are not among the valid words of their option, and the program that rejects them.
-#
-# The parser checks a few words wherever they occur, even if a later key replaces them. All others are
-# read from the finished map, however the key got there.
 
 CHECKED_BY_PARSER = (
     "totem.ip_version",

@@ -1,4 +1,10 @@
-"""The nodes and links that corosync creates from the nodelist and the interface sections."""
+"""The links (2.x: rings) that corosync creates from interface sections and the nodelist.
+
+A link exists if the nodelist has an address for it, or if an interface section stores a key for it.
+With udp, and in 2.x, interface sections count only for links on which the local node has an address.
+The file does not say which node is the local one. So the first node with a literal IP address is
+assumed to be local (see `Corosync.local`). If there is no such node, only the links that all possible
+local nodes have count."""
 
 from __future__ import annotations
 
@@ -12,8 +18,6 @@ from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
 from hadoctor.target import Target
-
-# The nodes of the nodelist, as corosync counts and orders them.
 
 _NODE_KEY_PATH = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
 _RING_ADDR_KEY = re.compile(r"ring(-?\d+)_addr")
@@ -106,13 +110,6 @@ def read_nodes(cmap: Cmap) -> tuple[NodelistNode, ...]:
                 keys.setdefault(int(match[1][:10]), {})[match[2]] = entry
     return tuple(NodelistNode(position, keys[position]) for position in sorted(keys, key=str))
 
-
-# The links (2.x: rings) that corosync creates from interface sections and the nodelist.
-#
-# A link exists if the nodelist has an address for it, or if an interface section stores a key for it. With
-# udp, and in 2.x, interface sections count only for links on which the local node has an address. The file
-# does not say which node is the local one. So the first node with a literal IP address is assumed to be local
-# (see `Corosync.local`). If there is no such node, only the links that all possible local nodes have count.
 
 DEFAULT_PORT = 5405
 _INTERFACE_KEY_PATH = re.compile(r"totem\.interface\.([^.]+)\.(.+)")

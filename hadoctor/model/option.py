@@ -1,7 +1,7 @@
-"""Describes an option of corosync.conf, and parses numbers as corosync does.
+"""Describes an option of corosync.conf.
 
-`options/` has the table of all options, which the loader, the suggestions, the rules and `hadoctor explain`
-use."""
+`options/` has the table of all options, which the loader, the suggestions, the rules and `hadoctor
+explain` use."""
 
 from __future__ import annotations
 
@@ -95,9 +95,6 @@ class Option(NamedTuple):
         return (not self.since or target.since(self.since)) and (
             not self.until or target.before(self.until)
         )
-
-
-# Numbers as the C library reads them for corosync.
 
 
 def strtol(text: str) -> int | None:

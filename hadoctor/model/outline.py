@@ -1,4 +1,4 @@
-"""Walks the syntax tree of a corosync.conf, and merges the same fault on several lines into one finding."""
+"""Walks the syntax tree of a corosync.conf."""
 
 from __future__ import annotations
 
@@ -107,14 +107,14 @@ def repetition_notes(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
 
 class LineFault(NamedTuple):
     """A fault on one line. `edit` fixes it, and `title` describes the edit. Faults of the same `kind`
-    become one finding, with the message of the first fault."""
+    become one finding, with the message of the first fault. The fields after `title` are passed on to the
+    `Fix` and the `Finding`."""
 
     kind: str
     message: str
     at: Span
     edit: Edit | tuple[Edit, ...] | None = None
     title: str = ""
-    # The other fields are passed on to the `Fix` and the `Finding`.
     applicability: Applicability = Applicability.SAFE
     blocks: Blocks | None = None
     """The stage at which corosync fails because of the fault; None if it does not fail."""

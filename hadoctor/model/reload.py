@@ -79,12 +79,12 @@ NeedsWithReason = tuple[Requires, str]
 
 
 def find_changes(old: Corosync, new: Corosync) -> tuple[CorosyncChange, ...]:
-    return tuple(_Comparison(old, new).edits())
+    return tuple(_Comparison(old, new).changes())
 
 
 def intact_links(old: Corosync, new: Corosync) -> set[int]:
     """Returns the links on which nodes with the old and the new file reach each other."""
-    return _Comparison(old, new).intact
+    return _Comparison(old, new).intact_links
 
 
 def describe_needs(option: Option) -> str:
@@ -132,17 +132,18 @@ def _comparable_value(entry: Entry | None) -> object:
 
 
 class _Comparison:
-    """Compares an old and a new corosync.conf. `pairs` maps the old nodes to the new ones, `links` has the
-    links that both files have, and `knet` says whether both use knet."""
+    """Compares an old and a new corosync.conf."""
 
     def __init__(self, old: Corosync, new: Corosync) -> None:
         self.old, self.new = old, new
-        self.pairs = match_nodes(old, new)
-        self.knet = old.transport == new.transport == "knet"
-        self.links = {link.number for link in old.links} & {link.number for link in new.links}
+        self.node_matches = match_nodes(old, new)
+        self.both_use_knet = old.transport == new.transport == "knet"
+        self.common_links = {link.number for link in old.links} & {
+            link.number for link in new.links
+        }
 
     @cached_property
-    def intact(self) -> set[int]:
+    def intact_links(self) -> set[int]:
         """Returns the links on which nodes with the old and the new file reach each other."""
 
         def endpoints(file: Corosync, number: int, nodes: list[NodelistNode]) -> object:
@@ -154,14 +155,14 @@ class _Comparison:
                 [_comparable_value(node.addresses.get(number)) for node in nodes],
             )
 
-        old_nodes, new_nodes = list(self.pairs), list(self.pairs.values())
+        old_nodes, new_nodes = list(self.node_matches), list(self.node_matches.values())
         return {
             number
-            for number in self.links
+            for number in self.common_links
             if endpoints(self.old, number, old_nodes) == endpoints(self.new, number, new_nodes)
         }
 
-    def edits(self) -> Iterator[CorosyncChange]:
+    def changes(self) -> Iterator[CorosyncChange]:
         """Yields the changes: of the keys outside the nodes, then of the nodes that stay, then the removed
         and the added nodes."""
 
@@ -173,15 +174,15 @@ class _Comparison:
             }
 
         yield from self._keys(outside_nodes(self.old), outside_nodes(self.new))
-        for before, after in self.pairs.items():
+        for before, after in self.node_matches.items():
             yield from self._keys(before.keys, after.keys, after)
         for node in self.old.nodes:
-            if node not in self.pairs:
+            if node not in self.node_matches:
                 first_entry = next(iter(node.keys.values()))
                 yield CorosyncChange(
                     NODE_PATH, node.label, first_entry, None, node.span, Requires.RELOAD
                 )
-        kept = set(self.pairs.values())
+        kept = set(self.node_matches.values())
         for node in self.new.nodes:
             if node not in kept:
                 first_entry = next(iter(node.keys.values()))
@@ -205,8 +206,10 @@ class _Comparison:
             # Since 3.1, corosync compares the new links with the running ones before it applies anything.
             # It rejects the whole reload if an existing link gets another knet_transport, or if a node ID
             # that it already knows gets another address on such a link.
-            changes_link = entry.schema_path == "totem.interface.knet_transport" and self.knet
-            if node and node.nodeid and old and new and _link_number(key) in self.links:
+            changes_link = (
+                entry.schema_path == "totem.interface.knet_transport" and self.both_use_knet
+            )
+            if node and node.nodeid and old and new and _link_number(key) in self.common_links:
                 changes_link = node.nodeid in {old_node.nodeid for old_node in self.old.nodes}
             fails = changes_link and needs > Requires.RELOAD and self.old.target.since("3.1")
             yield CorosyncChange(
@@ -229,8 +232,8 @@ class _Comparison:
                 return Requires.NOTHING, reason
         elif self._is_default(key, entry, old, new):
             return Requires.NOTHING, "this is the default"
-        if link is not None and link not in self.links:
-            if self.knet and self.links:
+        if link is not None and link not in self.common_links:
+            if self.both_use_knet and self.common_links:
                 return Requires.RELOAD, f"knet can add or remove link {link} while it runs"
             return (
                 Requires.FULL_STOP,
@@ -273,8 +276,8 @@ class _Comparison:
         """Returns the action and the reason for a change of the key `name` on an existing link."""
         if name == "ttl":
             return Requires.ROLLING_RESTART, ""
-        if self.knet and self.intact - {link}:
-            intact_link = min(self.intact - {link})
+        if self.both_use_knet and self.intact_links - {link}:
+            intact_link = min(self.intact_links - {link})
             return (
                 Requires.ROLLING_RESTART,
                 f"link {intact_link} keeps the nodes together meanwhile",

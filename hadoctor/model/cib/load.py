@@ -1,6 +1,4 @@
-"""Finds the `<configuration>` in CIB XML, and the reasons why Pacemaker would reject it.
-
-This module also knows which schemas and feature sets each release of Pacemaker has."""
+"""Finds the `<configuration>` in CIB XML, and the reasons why Pacemaker would reject it."""
 
 from __future__ import annotations
 
@@ -54,7 +52,6 @@ class LoadedCib(NamedTuple):
 
 def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
     """Parses CIB XML and validates its configuration against the schema."""
-    # The `Budget` limits how many elements and attributes are read.
     document = parse(source, Budget(source))
     root = document.root
     refusals = [_refusal_of_xml_problem(problem) for problem in document.problems]
@@ -120,9 +117,6 @@ def _schema_refusals(
     version = schema_version_of_cib(cib, targets)
     return [] if version is None else list(islice(validate(configuration, version), MAX_REFUSALS))
 
-
-# The schemas and feature sets of the CIB, by release. Source: xml/ and include/crm/crm.h of
-# Pacemaker 2.0.0 to 3.0.3.
 
 _SCHEMA_VERSIONS = (
     *("1.0 1.2 1.3 2.0 2.1 2.2 2.3 2.4 2.5 2.6 2.7 2.8 2.9 2.10".split()),
@@ -217,7 +211,6 @@ def may_have_features_of(target: Target, since: Release) -> bool:
 
     Distributions backport both within a series such as 2.1. So only the series (the first two numbers) is
     compared, unless the user asked for an exact release."""
-    # `pinned` means that the user has asked for exactly this release.
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 

@@ -1,9 +1,10 @@
 """The language of the crm shell (crmsh).
 
-* `load` builds the configuration that `crm configure load` would store, and reports what it would reject.
+* `load` builds the configuration that `crm configure load` would store, and reports what it would
+  reject.
 * `session` extracts the statements from pasted terminal sessions.
-* `reading` turns each statement into a CIB element.
-* `objects` defines the kinds of objects, and the differences between releases of the shell.
-* `ids` generates and assigns ids.
-* `merging` puts members into their groups and clones, and options into their sets.
+* `reading` turns each statement into a CIB element. `dialect` has the differences between releases.
+* `assembly` combines these elements into `objects`, whose kinds are in `object_kinds`. It uses
+  `statement_ids`, `ids`, `members`, `merging` and `parameter_names`.
+* `commit_checks` and `crashes` find the objects that the shell does not store.
 * `dump` prints a configuration as `crm configure show` does."""

@@ -1,4 +1,9 @@
-"""Generates and assigns ids as the crm shell does."""
+"""Generates ids as the crm shell does for elements without one.
+
+An id begins with the id of the element's owner. Attribute lists and rules append their kind
+(`web-meta_attributes`), pairs their name (`web-meta_attributes-priority`), and operations their name
+and interval (`web-monitor-10s`). Other elements append nothing. If an id is taken, -0, -1, ... is
+appended."""
 
 from __future__ import annotations
 
@@ -21,12 +26,6 @@ from hadoctor.target import Target
 
 if TYPE_CHECKING:
     from hadoctor.model.crm.dump.tree import TreeNode
-
-# The ids that the shell generates for elements without one.
-#
-# An id begins with the id of the element's owner. Attribute lists and rules append their kind
-# (`web-meta_attributes`), pairs their name (`web-meta_attributes-priority`), and operations their name and
-# interval (`web-monitor-10s`). Other elements append nothing. If an id is taken, -0, -1, ... is appended.
 
 _SUFFIXES = {
     "instance_attributes": "instance_attributes",
@@ -164,8 +163,6 @@ def propose_id(element: Element | TreeNode, owner: str) -> str:
     suffix = _SUFFIXES.get(tag)
     return f"{owner}-{suffix}" if suffix else owner
 
-
-# Assigns ids to the statements of a file. Each statement needs an id, and the ids must be unique.
 
 _MERGEABLE_TAGS = OPTION_SETS | {"node"}
 """Kinds for which a session may have several statements about the same object."""

@@ -78,8 +78,6 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
     """Parses crm text, builds its configuration, and validates that against the CIB schema."""
     from hadoctor.model.cib.schema import validate
 
-    # If the text is a pasted session, this blanks out its prompts and other commands, and sets
-    # `unwrapped.at`.
     unwrapped = unwrap(source)
     script = parse(unwrapped.source)
     # An empty CIB has the newest schema.
@@ -225,13 +223,6 @@ def _text_faults(script: CrmScript, unwrapped: Unwrapped) -> Iterator[ConfigRefu
     yield from script_errors(script)
 
 
-# Builds the configuration that the shell stores from the statements of a file.
-#
-# The shell reads all statements, gives each object an id, and then creates the objects kind by kind:
-# it adds missing ids, resolves references to lists, and puts members into their containers and
-# options into their sets.
-
-
 class Assembly(NamedTuple):
     """The result of combining statements. `configuration` is what the shell stores, without any rejected
     parts."""
@@ -352,8 +343,6 @@ class _Assembler:
         self.objects.add(obj)
 
 
-# Checks that the resources named in constraints exist.
-
 _RESOURCE_ATTRIBUTES = {
     "rsc_location": (),
     "rsc_colocation": ("rsc", "with-rsc"),
@@ -399,9 +388,6 @@ def check_constraint_resources(objects: CrmObjects, names: DefinedIds) -> Iterat
                 suggestion=names.similar_name(name) or "",
                 is_undefined_name=True,
             )
-
-
-# Configurations that newer shells refuse to commit even if forced. Older shells accept them or only warn.
 
 
 def check_fatal_errors(objects: CrmObjects, crmsh: Target) -> Iterator[ConfigRefusal]:
@@ -485,9 +471,6 @@ def _is_remote(element: Element) -> bool:
     return element.get("class") == "ocf" and element.get("type") == "remote"
 
 
-# References: `id-ref` to lists, rules, pairs and operations of other objects.
-
-
 def resolve_references(referring: Iterable[Element], objects: CrmObjects) -> None:
     """Replaces each reference to an object by a reference to its first list of the same kind.
 
@@ -510,8 +493,6 @@ def check_quoted_references(referring: Iterable[Element]) -> Iterator[ConfigRefu
             message = f"the crm shell crashes on the quote in the reference '{reference}'"
             yield ConfigRefusal(RefusalStage.CRASH, message, element.place("id-ref"))
 
-
-# Builds the configuration as one tree, with the objects in their sections.
 
 _PACEMAKER_ESCAPES = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
 """The text that Pacemaker before 2.1.8 writes in place of each control character in a value."""
@@ -560,11 +541,6 @@ def _escape_control_characters(root: Element) -> None:
             if value.text.isascii() and not value.text.isprintable():
                 attributes[name] = value.with_text(value.text.translate(_PACEMAKER_ESCAPES))
 
-
-# Objects on which the shell crashes while it loads them. The shell prints each new object in the crm
-# language and reads that back, to find out whether it can use this form. It crashes there, before anything
-# is stored, on quotes and backslashes that it prints unescaped, and on elements that the language cannot
-# express.
 
 _DANGEROUS_CHARACTERS = frozenset("\\'\"\n")
 _DANGEROUS_PATTERN = re.compile(r"[\\'\"\n]")

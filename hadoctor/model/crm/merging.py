@@ -1,5 +1,5 @@
-"""Merges statements into the objects that they refer to: members into containers, monitors into primitives,
-and options into their sets. It also corrects parameter names as the crm shell does."""
+"""Merges statements into the objects that they extend: a `monitor` into its primitive, options into
+the set of `property`, `rsc_defaults` or `op_defaults`, and a second `node` statement into the first."""
 
 from __future__ import annotations
 
@@ -21,8 +21,6 @@ from hadoctor.model.crm.objects import (
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.syntax.element import Element, ElementComment, Value
 from hadoctor.target import Target
-
-# Members of groups, clones and bundles, which move from the top level into their container.
 
 _PRIMITIVE_OR_GROUP = "a primitive or group"
 _EXPECTED_MEMBERS = {
@@ -200,8 +198,6 @@ def _member_error(
     )
 
 
-# The `monitor` statement: an operation for a primitive that is defined elsewhere.
-
 _TIME = re.compile(r"\s*(\d+)\s*([a-zA-Z]+)?")
 _MILLISECONDS = {
     "ms": (1, 1),
@@ -305,10 +301,6 @@ def _append_operation(primitive: Element, op: Element) -> None:
     operations.children.append(op)
 
 
-# Merging name-value pairs: into the sets of `property`, `rsc_defaults` and `op_defaults`, and into the
-# attribute lists of a node that has several `node` statements.
-
-
 def merge_options(target: CrmObject, source: Element, ids: IdRegistry) -> None:
     """Merges the pairs and rules of one statement into the set `target`, as the shell does.
 
@@ -405,9 +397,6 @@ def _merge_pairs(target: Element, source: Element, index: dict[Hashable, Element
     for child in added:
         index.setdefault((target.tag, child.get("name")), child)
     return added
-
-
-# Parameter names that the shell corrects: `cidr-netmask` becomes `cidr_netmask`.
 
 
 def correct_parameter_names(resource: Element, pacemaker: Target) -> None:

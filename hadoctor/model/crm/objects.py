@@ -1,5 +1,4 @@
-"""The kinds of objects in the crm shell, the objects of a configuration under construction, and the
-differences between releases of the shell and of the CIB schema."""
+"""The objects of a configuration that the crm shell is building, and their lookup by name."""
 
 from __future__ import annotations
 
@@ -10,8 +9,6 @@ from typing import NamedTuple
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.target import CRMSH_TARGETS, Target
-
-# The kinds of objects in the crm shell ("the shell").
 
 
 class ObjectKind(NamedTuple):
@@ -81,8 +78,6 @@ FENCING_ID = "fencing_topology"
 """The shell's name for the fencing topology, which has no id."""
 
 
-# The names in a text, for "did you mean" suggestions.
-
 _MAX_SUGGESTION_COMPARISONS = 50_000
 """Maximum comparisons in one run; after that, nothing is suggested."""
 
@@ -97,7 +92,7 @@ class DefinedIds:
         self._kinds = kinds
         """The tag of each object, by its id."""
         self._unread = frozenset(unreadable_ids)
-        self._left = _MAX_SUGGESTION_COMPARISONS
+        self._comparisons_left = _MAX_SUGGESTION_COMPARISONS
         """How many more ids `similar_name` may compare with misspelt names."""
 
     def is_unreadable(self, name: str) -> bool:
@@ -110,14 +105,12 @@ class DefinedIds:
 
     def similar_name(self, name: str) -> str | None:
         """Returns the id of the resource that `name` is probably a misspelling of, or None."""
-        self._left -= len(self._kinds)
-        if self._left < 0:
+        self._comparisons_left -= len(self._kinds)
+        if self._comparisons_left < 0:
             return None
         resources = [id_ for id_, tag in self._kinds.items() if tag in RESOURCES]
         return suggest(name, resources)
 
-
-# The objects of a configuration under construction, looked up by name.
 
 _WILDCARDS = frozenset("*?[")
 _MAX_WILDCARD_COMPARISONS = 1_000_000
@@ -131,7 +124,7 @@ class CrmObject:
     """An object of the crm shell: the element that a statement created, and its container."""
 
     __slots__ = (
-        "_firsts",
+        "_first_ids",
         "element",
         "element_as_created",
         "id",
@@ -156,7 +149,7 @@ class CrmObject:
         """The group, clone or bundle that contains the object."""
         self.index: dict[Hashable, Element] | None = None
         """A cache of the object's operations, pairs or lists, for merging further statements into it."""
-        self._firsts: dict[str, str] | None = None
+        self._first_ids: dict[str, str] | None = None
         """A cache for `first_id`: the id of the first descendant with each tag."""
 
     @property
@@ -170,22 +163,22 @@ class CrmObject:
     def first_id(self, tag: str) -> str:
         """Returns the id of the first element with this tag inside the object. The result is empty if there
         is no such element or it has no id."""
-        if self._firsts is None:
-            self._firsts = {}
+        if self._first_ids is None:
+            self._first_ids = {}
             for descendant in self.element.walk():
                 if descendant is not self.element:
-                    self._firsts.setdefault(descendant.tag, descendant.id)
-        return self._firsts.get(tag, "")
+                    self._first_ids.setdefault(descendant.tag, descendant.id)
+        return self._first_ids.get(tag, "")
 
     def note_added_child(self, child: Element) -> None:
         """Updates the cache for `first_id` after `child` was added behind all other children of its kind."""
-        if self._firsts is not None:
+        if self._first_ids is not None:
             for descendant in child.walk():
-                self._firsts.setdefault(descendant.tag, descendant.id)
+                self._first_ids.setdefault(descendant.tag, descendant.id)
 
     def changed(self) -> None:
         """Clears the caches. Call it after `element` was replaced."""
-        self._firsts = None
+        self._first_ids = None
         self.index = None
 
 
@@ -259,9 +252,6 @@ def _object_names(obj: CrmObject) -> tuple[str, ...]:
     return tuple(filter(None, (obj.id, obj.element.get("uname"))))
 
 
-# Copies of elements.
-
-
 def copy_without_children(element: Element) -> Element:
     """Returns a copy of an element with its attributes and comments, but without children."""
     # Bypasses __init__, which would only create containers to be replaced.
@@ -287,8 +277,6 @@ def deep_copy(element: Element) -> Element:
         todo.extend(zip(original.children, copy.children, strict=True))
     return root
 
-
-# Everything besides the text itself that affects how crm text is read.
 
 _ROLES = ("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave")
 _OPERATION_ATTRIBUTES = (

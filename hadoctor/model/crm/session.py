@@ -99,11 +99,9 @@ def unwrap(source: Source) -> Unwrapped:
         masked = _MaskedText(source)
         if masked.at is not None:
             at = _with_text(source, masked.text).span(*masked.at)
-            # The source may have been derived from a script; `origin` gives the place in the user's own
-            # file.
-            comments = origin(at).text.startswith("#")
+            is_commented_out = origin(at).text.startswith("#")
             return Unwrapped(
-                at.source, at, comments, colours, shell_lines=tuple(masked.shell_lines)
+                at.source, at, is_commented_out, colours, shell_lines=tuple(masked.shell_lines)
             )
     return _unwrap_batch(source)._replace(colours=colours)
 

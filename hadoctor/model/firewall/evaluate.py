@@ -74,7 +74,7 @@ class _ChainResult(NamedTuple):
     """The first rule whose effect cannot be evaluated, with the reason."""
     falls_through: bool = False
     """Whether the packet can reach the end of the chain, or return from it."""
-    doubt: tuple[FirewallRule, str] | None = None
+    uncertain_match: tuple[FirewallRule, str] | None = None
     """The first rule that may or may not apply, with the reason, if that can make a difference."""
     untracks: bool | None = False
     """Whether the chain disables connection tracking for the packet; None if uncertain."""
@@ -148,7 +148,7 @@ def _chain_verdict(step: PathStep, result: _ChainResult) -> Verdict:
         return Undecided(*result.unknown)
     # A drop is not certain if the chain may also accept the packet, or may not see it at all.
     if drops and (accepts or not step.is_certain):
-        rule, why = result.doubt or (drops, step.why_uncertain or _MAY_NOT_APPLY)
+        rule, why = result.uncertain_match or (drops, step.why_uncertain or _MAY_NOT_APPLY)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
 
@@ -170,22 +170,22 @@ class _TableEvaluator:
     def __init__(self, table: Table, packet: FieldValues) -> None:
         self._chains, self._packet = table.chains, packet
         # The cached result of each chain, by name; None while the chain is being evaluated.
-        self._known: dict[str, _ChainResult | None] = {}
+        self._chain_cache: dict[str, _ChainResult | None] = {}
 
     def chain(self, name: str, depth: int) -> _ChainResult:
         """Returns the result of the named chain. While a chain is being evaluated, its cache entry is None,
         which reveals loops."""
-        if name not in self._known:
-            self._known[name] = None
+        if name not in self._chain_cache:
+            self._chain_cache[name] = None
             before = self._packet
             result = self._evaluate_rules(self._chains[name], depth)
             if self._packet is not before:
                 # A rule has disabled connection tracking, so a later jump to this chain sees another state
                 # and can end differently. The result is not cached.
-                del self._known[name]
+                del self._chain_cache[name]
                 return result
-            self._known[name] = result
-        return self._known[name] or _ChainResult()
+            self._chain_cache[name] = result
+        return self._chain_cache[name] or _ChainResult()
 
     def _evaluate_rules(self, chain: Chain, depth: int) -> _ChainResult:
         """Evaluates the rules of a chain in order, until one certainly leaves the chain."""
@@ -217,24 +217,26 @@ class _TableEvaluator:
         if before not in (state, "untracked"):
             self._packet = {**self._packet, PacketField.STATE: state}
             # The None entries stay: they mark the chains that are still being evaluated.
-            self._known = {name: None for name, result in self._known.items() if result is None}
+            self._chain_cache = {
+                name: None for name, result in self._chain_cache.items() if result is None
+            }
 
     def _applies(self, rule: FirewallRule) -> tuple[bool | None, str]:
         """Returns whether the rule applies to the packet: False if a condition fails, or None and the
         reason if a condition is uncertain."""
         why = ""
-        for test in rule.tests:
-            holds = test.holds(self._packet)
+        for condition in rule.tests:
+            holds = condition.holds(self._packet)
             if holds is False:
                 return False, ""
             if holds is None and not why:
-                why = self._test_reason(test)
+                why = self._why_uncertain(condition)
         return (None, why) if why else (True, "")
 
-    def _test_reason(self, test: RuleCondition) -> str:
-        if isinstance(test, UncertainCondition):
-            return test.why
-        return self._why_field_unknown(test.fields)
+    def _why_uncertain(self, condition: RuleCondition) -> str:
+        if isinstance(condition, UncertainCondition):
+            return condition.why
+        return self._why_field_unknown(condition.fields)
 
     def _why_field_unknown(self, fields: tuple[PacketField, ...]) -> str:
         """Returns the reason for an uncertain match, based on the first of `fields` that is unknown for
@@ -285,7 +287,6 @@ class _TableEvaluator:
         `certain` is false if the rule may not apply; `why` then gives the reason."""
         if action.verb is Verb.NEXT:
             return result, False
-        # `action_result` is what the action alone does with the packet.
         action_result = _ChainResult()
         if action.verb in (Verb.JUMP, Verb.GOTO):
             action_result = self._jump(rule, action.target, depth)
@@ -306,7 +307,9 @@ class _TableEvaluator:
             result.drops or action_result.drops,
             result.unknown or action_result.unknown,
             result.falls_through or leaves,
-            result.doubt or action_result.doubt or (None if certain else (rule, why)),
+            result.uncertain_match
+            or action_result.uncertain_match
+            or (None if certain else (rule, why)),
             _uncertain_or(result.untracks, action_result.untracks, certain),
         )
         # Only a `jump` whose target may give no verdict comes back to the next rule of this chain.
@@ -319,7 +322,7 @@ class _TableEvaluator:
         if target not in self._chains:
             why = f"there is no chain '{target}'"
         # An entry of None marks a chain that is still being evaluated.
-        elif target in self._known and self._known[target] is None:
+        elif target in self._chain_cache and self._chain_cache[target] is None:
             why = f"the chains form a loop at '{target}'"
         elif depth >= _MAX_JUMP_DEPTH:
             why = "there are too many nested jumps"
@@ -335,11 +338,6 @@ def _uncertain_or(before: bool | None, inner: bool | None, certain: bool) -> boo
         return True
     return False if before is False and inner is False else None
 
-
-# The path of a packet through a node: which chains see it, in which order, and what they know
-# about it.
-#
-# Source: Linux, net/netfilter (nf_hooks, nf_conntrack, nft_meta, nft_ct).
 
 CONNTRACK_PRIORITY = -200
 """The priority at which connection tracking looks at packets."""

@@ -1,5 +1,6 @@
-"""Reads the output of `iptables-save` and `ip6tables-save`, for both backends (nf_tables and
-legacy)."""
+"""Reads the output of `iptables-save` and `ip6tables-save`, for both backends (nf_tables and legacy).
+
+A rule is `-A CHAIN`, its matches and a target: see iptables(8) and iptables-extensions(8)."""
 
 from __future__ import annotations
 
@@ -107,9 +108,6 @@ class _TableBuilder:
         verb = Verb.DROP if policy == "DROP" else Verb.ACCEPT
         return Chain(name, rules, name.lower(), priority, verb, kind)
 
-
-# The matches of iptables as conditions. The functions in the table of match options all take the option's
-# value, the address family, and whether `!` precedes the option.
 
 NEVER = FieldCondition((PacketField.FAMILY,), NumberSet((), ()))
 """A condition that matches no packet, as its set of values is empty."""
@@ -298,8 +296,6 @@ def match_reverse_path(inverted: bool, arguments: Sequence[str]) -> RuleConditio
     )
 
 
-# A rule of iptables: `-A CHAIN`, matches, a target (iptables(8), iptables-extensions(8)).
-
 _WORD = re.compile(r'"((?:[^"\\]|\\.)*)"?|([^\s"]+)')
 _NEXT = Action(Verb.NEXT)
 _TERMINATING_TARGETS = {
@@ -398,7 +394,7 @@ def parse_rule(line: str, family: int, table: str, number: int) -> FirewallRule 
     parser = _RuleParser(arguments[2:], family)
     action, untrack = parser.read()
     return FirewallRule(
-        line, tuple(parser.tests), action, table, arguments[1], number, parser.comment, untrack
+        line, tuple(parser.conditions), action, table, arguments[1], number, parser.comment, untrack
     )
 
 
@@ -409,7 +405,7 @@ class _RuleParser:
         self._words, self._at = arguments, 0
         self._family = family
         self._module = ""
-        self.tests: list[RuleCondition] = []
+        self.conditions: list[RuleCondition] = []
         self.comment = ""
 
     def read(self) -> tuple[Action, bool]:
@@ -441,12 +437,12 @@ class _RuleParser:
             if value == "!":
                 # The notation before iptables 1.4.3.
                 negated, value = True, self._take()
-            self.tests.append(_MATCH_OPTIONS[option](value, self._family, negated))
+            self.conditions.append(_MATCH_OPTIONS[option](value, self._family, negated))
         elif option == "--ports":
-            self.tests.append(UncertainCondition("it matches either port"))
+            self.conditions.append(UncertainCondition("it matches either port"))
             self._take()
         elif option == "--match-set":
-            self.tests.append(UncertainCondition("the ipsets are unknown"))
+            self.conditions.append(UncertainCondition("the ipsets are unknown"))
             # Skips the name of the set and its direction flags.
             self._at += 2
         elif option == "--set" and self._module == "recent":
@@ -462,18 +458,18 @@ class _RuleParser:
         elif self._module in _NEVER_MATCHING_MODULES:
             self._skip()
         else:
-            self.tests.append(UncertainCondition(uncertainty_reason(self._module, option)))
+            self.conditions.append(UncertainCondition(uncertainty_reason(self._module, option)))
             self._skip()
 
     def _enter(self, module: str) -> None:
         """Starts the match module named by `-m`, and adds the condition that the module itself implies."""
         self._module = module
         if module in _NEVER_MATCHING_MODULES:
-            self.tests.append(NEVER)
+            self.conditions.append(NEVER)
         elif module == "rpfilter":
-            self.tests.append(match_reverse_path("--invert" in self._words, self._words))
+            self.conditions.append(match_reverse_path("--invert" in self._words, self._words))
         elif module in MODULES_WITHOUT_OPTIONS:
-            self.tests.append(UncertainCondition(uncertainty_reason(module, "")))
+            self.conditions.append(UncertainCondition(uncertainty_reason(module, "")))
 
     def _skip(self) -> None:
         """Skips the values of an option whose number of values is unknown."""

@@ -1,4 +1,4 @@
-"""The tools that manage a firewall, and the commands and files with which each accepts packets."""
+"""Finds out which tool manages a firewall rule, from the traces that each tool leaves in the tables."""
 
 from __future__ import annotations
 
@@ -12,9 +12,6 @@ from hadoctor.model.firewall import ruleset
 from hadoctor.model.firewall.evaluate import Blocked, chain_verdicts
 from hadoctor.model.firewall.packets import SERVICES, ConnectionState, Direction, Packet
 from hadoctor.model.firewall.ruleset import Action, FirewallRule, RuleSet, Table
-
-# Which tool manages the rules of a node, according to firewalld itself and to traces in the
-# rules.
 
 _FIREWALLD_DISPATCH_CHAINS = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""
@@ -224,11 +221,6 @@ def zone_of(all_zones: Sequence[Zone], interface: str, source: Literal) -> Zone 
     return by_interface or next((zone for zone in all_zones if zone.default), None)
 
 
-# Differences between firewalld's runtime and permanent configuration that matter to a cluster.
-#
-# Only what a cluster needs is compared: there may be many temporary rules, for good reasons (e.g.
-# from fail2ban).
-
 FIREWALLD_SERVICE = "high-availability"
 """firewalld's service for the ports of a cluster."""
 SERVICE_PORTS = frozenset(service.port for service in SERVICES)
@@ -294,19 +286,11 @@ def _mentions_port(text: str, wanted: Collection[int]) -> bool:
     return any(low <= port <= high for low, high in spans for port in wanted)
 
 
-# Whether a service loads a certain file of firewall rules at boot.
-
-
 def mentions_path(text: str, path: str) -> bool:
     """Returns whether a text, such as the ExecStart of a service, contains exactly this path and not just a
     longer one."""
     return re.search(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", text) is not None
 
-
-# Commands that make a firewall manager accept packets from peers, and commands that revert this.
-#
-# Commands are lists of words; nothing is run here. They only add rules, and only for peers, never
-# for everybody.
 
 Argv = tuple[str, ...]
 TAG = "hadoctor"
@@ -489,8 +473,6 @@ def _iptables_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule
     return AcceptRule(place, rule, tag, add_command, undo, check)
 
 
-# The files with the firewall rules for the next boot, and how to add rules to them.
-
 _STRING_OR_COMMENT = re.compile(r'"[^"\n]*"|#[^\n]*')
 _INCLUDE = re.compile(r'^\s*include\s+"([^"\n]+)"', re.MULTILINE)
 
@@ -570,15 +552,12 @@ def _quoted(word: str) -> str:
     return f'"{word}"' if " " in word else word
 
 
-# The rules of ufw, from the files in which it stores them.
-#
-# ufw treats rules that differ only in action and comment as the same rule (ufw/common.py, `match`).
-# It then does not add the new rule, and deleting the new rule would remove the old one.
-
 UFW_RULE_FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
 _UFW_RULE_PREFIX = "### tuple ### "
 
 
+# ufw treats rules that differ only in action and comment as the same rule (ufw/common.py, `match`).
+# It then does not add the new rule, and deleting the new rule would remove the old one.
 def has_ufw_rule(texts: list[str], flow: PeerFlow) -> bool:
     """Returns whether ufw already has a rule for the flow, whatever its action. `texts` are the contents of
     ufw's rule files."""

@@ -1,5 +1,4 @@
-"""Reads the output of `nft -j list ruleset` (libnftables-json(5)), and formats its rules in nft's own
-syntax."""
+"""Reads the output of `nft -j list ruleset` (libnftables-json(5))."""
 
 from __future__ import annotations
 
@@ -63,8 +62,7 @@ class _RuleSetBuilder:
         self._chains: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
         self._rules: dict[tuple[str, str, str], list[dict[str, Any]]] = {}
         self._sets: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
-        # The sets to which rules add elements.
-        self._written: set[tuple[str, str, str]] = set()
+        self._sets_updated_by_rules: set[tuple[str, str, str]] = set()
         for item in objects:
             if isinstance(item, dict) and len(item) == 1:
                 ((kind, body),) = item.items()
@@ -84,7 +82,9 @@ class _RuleSetBuilder:
             self._chains.setdefault(table, {})[name] = body
         elif kind == "rule":
             self._rules.setdefault((*table, str(body.get("chain"))), []).append(body)
-            self._written.update((*table, name) for name in _updated_sets(body.get("expr")))
+            self._sets_updated_by_rules.update(
+                (*table, name) for name in _updated_sets(body.get("expr"))
+            )
         elif kind in ("set", "map"):
             self._sets.setdefault(table, {})[name] = body
 
@@ -107,7 +107,7 @@ class _RuleSetBuilder:
     def _set_uncertainty(self, key: tuple[str, str, str], body: dict[str, Any]) -> str:
         """Returns why the set may have other elements than those listed, or an empty string. `key` is the
         family, table and name of the set."""
-        if key in self._written:
+        if key in self._sets_updated_by_rules:
             return f"rules add elements to the set '{key[2]}'"
         if "timeout" in body or {"timeout", "dynamic"} & set(_strings(body.get("flags"))):
             return f"the elements of the set '{key[2]}' change"
@@ -135,7 +135,7 @@ def _parse_rule(key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets
     handle, comment = body.get("handle"), body.get("comment")
     return FirewallRule(
         rule_text(expressions, comment),
-        parsed.tests,
+        parsed.conditions,
         parsed.action,
         f"{family} {table}",
         chain,
@@ -167,8 +167,6 @@ def _updated_sets(expressions: Any) -> Iterator[str]:
             if isinstance(name, str):
                 yield name.removeprefix("@")
 
-
-# The statements of a rule in nft's JSON: its conditions and actions.
 
 NEXT = Action(Verb.NEXT)
 _VERBS = {
@@ -238,41 +236,43 @@ NON_TERMINATING_TARGETS = frozenset(
 class ParsedStatements(NamedTuple):
     """The conditions and the action of a rule, and whether it disables connection tracking."""
 
-    tests: tuple[RuleCondition, ...]
+    conditions: tuple[RuleCondition, ...]
     action: Action | VerdictMap
     untrack: bool
 
 
 def parse_statements(expressions: Any, sets: NamedSets) -> ParsedStatements:
     """Parses the statements of a rule, up to the first one that gives a verdict."""
-    tests: list[RuleCondition] = []
+    conditions: list[RuleCondition] = []
     untrack = False
     # Anything but a list is replaced by one invalid statement, which gives the rule an unknown action.
     for statement in expressions if isinstance(expressions, list) else ["not a list"]:
         if not isinstance(statement, dict) or len(statement) != 1:
             # For example a jump to a chain without a name, for which nft has no JSON and prints text.
             return ParsedStatements(
-                tuple(tests), _unknown_action("hadoctor cannot evaluate a statement in it"), untrack
+                tuple(conditions),
+                _unknown_action("hadoctor cannot evaluate a statement in it"),
+                untrack,
             )
         ((kind, body),) = statement.items()
         if kind == "match":
-            tests += parse_match(body, sets)
+            conditions += parse_match(body, sets)
         elif kind in _UNCERTAIN_STATEMENTS:
-            tests.append(UncertainCondition(_UNCERTAIN_STATEMENTS[kind]))
+            conditions.append(UncertainCondition(_UNCERTAIN_STATEMENTS[kind]))
         elif kind == "notrack":
             untrack = True
         elif kind in ("set", "map"):
-            tests += _set_update_conditions(body)
+            conditions += _set_update_conditions(body)
         elif kind == "vmap":
             preconditions, verdict_map = _parse_verdict_map(body, sets)
-            return ParsedStatements((*tests, *preconditions), verdict_map, untrack)
+            return ParsedStatements((*conditions, *preconditions), verdict_map, untrack)
         elif kind == "xt" and not _is_target(body):
-            tests.append(UncertainCondition("it has an iptables match that nft does not show"))
+            conditions.append(UncertainCondition("it has an iptables match that nft does not show"))
         elif kind not in _IGNORED_STATEMENTS:
             action = _parse_action(kind, body)
             if action.verb is not Verb.NEXT:
-                return ParsedStatements(tuple(tests), action, untrack)
-    return ParsedStatements(tuple(tests), NEXT, untrack)
+                return ParsedStatements(tuple(conditions), action, untrack)
+    return ParsedStatements(tuple(conditions), NEXT, untrack)
 
 
 def _unknown_action(why: str) -> Action:
@@ -386,8 +386,6 @@ def _parse_map_entry(item: Any) -> tuple[Any, Action] | None:
     ((kind, body),) = verdict.items()
     return value, _parse_action(kind, body)
 
-
-# Formats a rule from nft's JSON in nft's own syntax, as the JSON does not include the text.
 
 _MAX_NESTING = 12
 _MAX_SHOWN_ELEMENTS = 8

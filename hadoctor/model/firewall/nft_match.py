@@ -19,8 +19,6 @@ from hadoctor.model.firewall.ruleset import (
     value_set,
 )
 
-# Matches and maps in nft's JSON: the right side, sets and operators.
-
 _FAMILIES = {"ipv4": 4, "ipv6": 6, "ip": 4, "ip6": 6, "arp": 0, "vlan": 0, "8021q": 0, "8021ad": 0}
 """The IP version for each value of `meta nfproto` and `meta protocol`; 0, which no packet has, for
 protocols other than IP."""
@@ -59,7 +57,7 @@ class NamedSets:
 
     def __init__(self, sets: Mapping[str, NamedSet]) -> None:
         self._sets = sets
-        self._read: dict[tuple[str, tuple[PacketField, ...], int], ValueSet | None] = {}
+        self._parsed: dict[tuple[str, tuple[PacketField, ...], int], ValueSet | None] = {}
 
     def get(self, name: str) -> NamedSet | None:
         return self._sets.get(name)
@@ -67,10 +65,10 @@ class NamedSets:
     def pool(self, name: str, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
         """Returns the named set, parsed as values of `fields`; None if it is missing or cannot be read."""
         key = name, fields, family
-        if key not in self._read:
+        if key not in self._parsed:
             named = self._sets.get(name)
-            self._read[key] = parse_elements(named.elements, fields, family) if named else None
-        return self._read[key]
+            self._parsed[key] = parse_elements(named.elements, fields, family) if named else None
+        return self._parsed[key]
 
 
 def family_of(left: LeftSide) -> int:
@@ -90,9 +88,9 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
     if not isinstance(statement, dict):
         return [UncertainCondition("hadoctor cannot evaluate the match")]
     left = parse_left_side(statement.get("left"))
-    tests = list(left.preconditions)
+    conditions = list(left.preconditions)
     if left.why_unevaluable:
-        return [*tests, UncertainCondition(left.why_unevaluable)]
+        return [*conditions, UncertainCondition(left.why_unevaluable)]
     op, right = statement.get("op", "=="), statement.get("right")
     negated = op in ("!=", "!")
     family = family_of(left)
@@ -107,14 +105,14 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
             listed = (
                 None if values is None or hit_is_uncertain else FieldCondition(left.fields, values)
             )
-            return [*tests, UncertainCondition(named.why_uncertain, listed)]
+            return [*conditions, UncertainCondition(named.why_uncertain, listed)]
     elif op in ("<", ">", "<=", ">="):
         values = _comparison_range(op, right, left.fields, family)
     else:
         values = _parse_right_side(right, op, left.fields, family)
     if values is None or op not in ("==", "in", "!=", "!", "<", ">", "<=", ">="):
-        return [*tests, UncertainCondition("hadoctor cannot evaluate the value")]
-    return [*tests, FieldCondition(left.fields, values, negated)]
+        return [*conditions, UncertainCondition("hadoctor cannot evaluate the value")]
+    return [*conditions, FieldCondition(left.fields, values, negated)]
 
 
 def _is_metered(item: Any) -> bool:
@@ -242,9 +240,6 @@ def _parse_number(item: Any, field: PacketField, family: int) -> int | None:
         if field is PacketField.MESSAGE
         else ruleset.parse_port(item)
     )
-
-
-# The left side of a match in nft's JSON (libnftables-json(5), 'EXPRESSIONS').
 
 
 class LeftSide(NamedTuple):

@@ -1,5 +1,4 @@
-"""What the firewall's verdicts mean for a cluster: which rules block its packets, now or after a reboot,
-and which rules accept them from anywhere."""
+"""Finds the firewall rules that block the packets of a cluster, now or after a reboot."""
 
 from __future__ import annotations
 
@@ -133,12 +132,12 @@ def exposed_ports(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[
         if rule is None or not rule.number or not rule.tests:
             continue
         key = (rule.place, rule.number, packet.protocol_and_port)
-        if key not in seen and str(packet.destination_port) in _named_ports(rule.text, packet):
+        if key not in seen and str(packet.destination_port) in named_ports(rule.text, packet):
             seen.add(key)
             yield ExposedPort(packet.protocol_and_port, rule)
 
 
-def _named_ports(text: str, packet: Packet) -> set[str]:
+def named_ports(text: str, packet: Packet) -> set[str]:
     """Returns a set with the packet's destination port if the rule's text names it, alone or in a range;
     otherwise an empty set. A rule that names no port was not written to open this one."""
     wanted = packet.destination_port.low
@@ -183,7 +182,7 @@ def closed_port(
         """Returns the verdict on a connection from `source`, and whether its rule names the port."""
         packet = client_packet(source, address, port, interface)
         result = verdict(ruleset, packet)
-        return result, bool(result.rule and _named_ports(result.rule.text, packet))
+        return result, bool(result.rule and named_ports(result.rule.text, packet))
 
     expected = interfaces[0] if interfaces else ""
     first, by_number = attempt(outsider, expected)
@@ -232,25 +231,19 @@ def _named_sources(ruleset: RuleSet, family: int) -> Iterator[Literal]:
         rows: list[tuple[tuple[PacketField, ...], Element]] = []
         if isinstance(rule.action, VerdictMap):
             rows += ((rule.action.fields, element) for element, _ in rule.action.entries)
-        for test in (test for test in rule.tests if isinstance(test, FieldCondition)):
-            # `test.pool` is the set of values that the condition lists.
-            if isinstance(test.pool, TupleSet):
-                rows += ((test.fields, row) for row in test.pool.rows)
-            elif isinstance(test.pool, NumberSet) and test.fields == (PacketField.SADDR,):
-                rows += ((test.fields, ((high, high),)) for high in test.pool.highs)
+        for condition in rule.tests:
+            if not isinstance(condition, FieldCondition):
+                continue
+            if isinstance(condition.pool, TupleSet):
+                rows += ((condition.fields, row) for row in condition.pool.rows)
+            elif isinstance(condition.pool, NumberSet) and condition.fields == (PacketField.SADDR,):
+                rows += ((condition.fields, ((high, high),)) for high in condition.pool.highs)
         for fields, row in rows:
             for field, value in zip(fields, row, strict=False):
                 is_source = field is PacketField.SADDR
                 # A value is a range (first, last) of numbers; one that ends below 2**32 is taken for IPv4.
                 if is_source and isinstance(value, tuple) and (value[1] < 1 << 32) == (family == 4):
                     yield Literal(family, value[1])
-
-
-# What the verdicts on packets mean for a cluster.
-#
-# A firewall that accepts replies does not stop knet, even without a rule for it: both ends use the same two
-# ports, so each incoming packet counts as a reply to an outgoing one. Such a cluster works only as long as
-# the connection tracking of each node remembers the packets that the node has sent.
 
 
 class Passage(Enum):
@@ -356,8 +349,6 @@ def accepted_from_anywhere(
         if isinstance(outcome, Allowed):
             yield packet._replace(source=outside_address, peer=""), outcome
 
-
-# Packets that pass now but will be blocked after the next reboot.
 
 _RESTRICTION_RANK = {Passage.OPEN: 0, Passage.ONLY_AS_REPLY: 1, Passage.BLOCKED: 2}
 """How strongly a firewall restricts a packet; higher is stricter."""

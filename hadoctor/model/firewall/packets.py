@@ -1,4 +1,4 @@
-"""The packets that corosync and the other parts of a cluster send and receive."""
+"""A packet, with the properties that firewall rules can check from its headers."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ from hadoctor.model.clusters import BROADCAST, multicast_groups
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link, NodelistNode
 from hadoctor.model.option import strtol
-
-# A packet, with the properties that firewall rules can check from its headers.
 
 
 class Direction(Enum):
@@ -127,20 +125,6 @@ def reverse(packet: Packet) -> Packet:
     )
 
 
-# The packets that corosync sends and receives, derived from its configuration.
-#
-# Sources: corosync's exec/totemknet.c, totemudpu.c, totemudp.c; 2.4 to 3.1:
-#
-# - knet binds a socket to its own address and the port of the link, and sends from there to the same port
-# of the peer. So connection tracking sees the peer's packets as replies to those of this node.
-# - udpu sends the token from its port, but messages and joins from a socket with an ephemeral port, so
-# those are never replies.
-# - udp sends everything from the port below the ring's, to the multicast address and to the peers.
-# - knet over sctp connects from any port to the port of the link.
-# - udpu and udp also send to themselves over the loopback interface: udpu sends all its messages that way,
-# and both send the token that way while the node is alone. If these packets are blocked, the node stays
-# alone. knet does not send to itself.
-
 LOOPBACK = "lo"
 ITSELF = "itself"
 """The name of the peer, in messages, for packets that a node sends to itself."""
@@ -187,7 +171,7 @@ def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
             if group and group.family == connection.local_address.family:
                 traffic += _group_packets(link, connection, group, service)
         if connections and corosync.transport != "knet":
-            # udpu and udp also send to the node itself, over the loopback interface (see above).
+            # udpu and udp also send to the node itself, over the loopback interface.
             local = connections[0].local_address
             traffic += _unicast_packets(
                 corosync, link, PeerConnection(local, local, LOOPBACK, True, ITSELF), service
@@ -276,8 +260,8 @@ def packet_pair(
 def _unicast_packets(
     corosync: Corosync, link: Link, connection: PeerConnection, service: str
 ) -> Iterator[Packet]:
-    """Yields the packets between this node and one peer on a link, with the ports that the transport uses
-    (see above)."""
+    """Yields the packets between this node and one peer on a link, with the ports that the transport
+    uses."""
     link_port = single_port(link.port)
     if corosync.transport == "knet":
         entry = link.keys.get("knet_transport")
@@ -321,13 +305,6 @@ def _group_packets(
         yield packet._replace(destination=group, destination_kind=kind, peer=peer)
 
 
-# The traffic of other parts of a cluster: the services that a configuration may use, with their
-# ports.
-#
-# Ports according to IANA and the source code: pcsd 2224, corosync-qnetd 5403, pacemaker_remote 3121,
-# booth 9929, dlm 21064.
-
-
 class NetworkService(NamedTuple):
     """A service other than corosync whose traffic a cluster's firewall may have to let through."""
 
@@ -353,7 +330,7 @@ DLM = NetworkService("dlm", "tcp", 21064, True, True)
 DLM_SCTP = NetworkService("dlm", "sctp", 21064, True, True)
 """dlm with more than one ring or link."""
 SERVICES = (PCSD, QNETD, REMOTE, REMOTE_NODE, BOOTH, DLM, DLM_SCTP)
-"""All these services; `managers` uses their ports to recognise the cluster's entries in firewalld."""
+"""All these services; `firewalld_zones` uses their ports to recognise the cluster's entries in firewalld."""
 
 
 def service_packets(

@@ -229,8 +229,6 @@ def combine_rulesets(*parts: RuleSet) -> RuleSet:
     return RuleSet(tables, tuple(why for part in parts for why in part.why_unreadable), unseen)
 
 
-# Sets of values, and membership tests. `None` means 'uncertain' throughout this package.
-
 NumberRange = tuple[int, int]
 """An inclusive range of numbers."""
 Component = NumberRange | str
@@ -352,8 +350,6 @@ def _matches_component(value: Component | None, component: Component) -> bool | 
         return None
     return value.startswith(component[:-1]) if component.endswith("*") else value == component
 
-
-# The values in rules: addresses, networks, protocols, ports.
 
 PROTOCOLS = {
     "icmp": 1,

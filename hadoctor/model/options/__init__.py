@@ -1,9 +1,9 @@
-"""All options of corosync.conf, with the types, ranges and keywords that the daemon accepts. An option that
-releases treat differently has one `Option` for each range of releases. The release 3.1.11 stands for
-corosync's main branch after 3.1.10.
+"""All options of corosync.conf, with the types, ranges and keywords that the daemon accepts. An option
+that releases treat differently has one `Option` for each range of releases. The release 3.1.11 stands
+for corosync's main branch after 3.1.10.
 
-The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the options.
-A `Schema` has the options of one release."""
+The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the
+options. A `Schema` has the options of one release, and `suggestions` explains the names that it lacks."""
 
 from __future__ import annotations
 
@@ -90,9 +90,6 @@ class Schema:
 @cache
 def schema_for(target: Target) -> Schema:
     return Schema(target)
-
-
-# The releases that know an option, and the probable meaning of an unknown one.
 
 
 @cache

@@ -7,7 +7,7 @@ In 2.x a `totem.interface` section defines a ring with its own address; since 3.
 addresses are in the nodelist.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself. `refused_at` is the stage at which corosync rejects a word that is not in `words`.
+corosync itself.
 The release 3.1.11 stands for corosync's main branch after 3.1.10."""
 
 from __future__ import annotations

@@ -4,7 +4,7 @@ corosync's parser stores all values as text, and they are validated before the d
 can be overridden for one subsystem.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself. `refused_at` is the stage at which corosync rejects a word that is not in `words`."""
+corosync itself."""
 
 from __future__ import annotations
 

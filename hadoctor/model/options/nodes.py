@@ -1,7 +1,8 @@
-"""The options of the `nodelist`, `quorum` and `quorum.device` sections of corosync.conf.
+"""The options that describe the nodes and their votes: the sections `nodelist`, `quorum` and
+`quorum.device` of corosync.conf. Settings that must not change while the cluster runs are not reloadable.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself. `refused_at` is the stage at which corosync rejects a word that is not in `words`.
+corosync itself.
 The release 3.1.11 stands for corosync's main branch after 3.1.10."""
 
 from __future__ import annotations
@@ -10,9 +11,6 @@ from hadoctor.model.option import Kind, Option
 
 NODELIST_MANUAL = "corosync.conf(5)"
 
-
-# `quorum`: how the cluster decides which partition may run. Settings that must not change while
-# the cluster runs are marked as not reloadable.
 
 QUORUM_MANUAL = "votequorum(5)"
 
@@ -32,10 +30,9 @@ def _quorum_flag(key: str, meaning: str, default: str = "0", reloadable: bool = 
     )
 
 
-# `quorum.device`: the quorum device. corosync itself reads only the model and three numbers. It stores the
+# In `quorum.device`, corosync itself reads only the model and three numbers. It stores the
 # rest as text without checking it, but corosync-qdevice does not start with an invalid value. That is why
 # some options of the kind TEXT have a range.
-
 DEVICE_MANUAL = "corosync-qdevice(8)"
 # corosync-qdevice reads these words case-insensitively.
 _ON_WORDS, _OFF_WORDS = ("on", "yes", "1"), ("off", "no", "0")

@@ -2,7 +2,7 @@
 the virtual network device (nozzle), and the obsolete options of corosync 1 and 2.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself. `refused_at` is the stage at which corosync rejects a word that is not in `words`."""
+corosync itself."""
 
 from __future__ import annotations
 
@@ -96,8 +96,6 @@ def _nozzle_option(key: str, kind: Kind, meaning: str) -> Option:
         source=MANUAL,
     )
 
-
-# Options of corosync 1 and 2 that later releases accept but ignore.
 
 _RRP_REMOVED = "corosync 3 has no redundant rings; use several knet links"
 

@@ -4,7 +4,7 @@ encryption. The timers are in `timers`, the knet settings in `links`.
 The release 3.1.11 stands for corosync's main branch after 3.1.10, with its default build options.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself. `refused_at` is the stage at which corosync rejects a word that is not in `words`."""
+corosync itself."""
 
 from __future__ import annotations
 
@@ -15,7 +15,6 @@ MANUAL = "corosync.conf(5)"
 
 # corosync 2.x encrypts every transport by default. Releases 3.0 to 3.1.10 encrypt only knet, and only if
 # enabled. Later releases always encrypt.
-
 CIPHERS = ("aes256", "aes192", "aes128")
 KNET_CIPHERS = tuple(
     form.format(bits)

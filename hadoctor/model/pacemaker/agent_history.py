@@ -1,8 +1,4 @@
-"""How agents differ between releases: their parameters, retired agents, and agents that distributions have
-dropped.
-
-This module also suggests the right name for a misspelt agent or parameter, if no release has the given
-name."""
+"""The agents and parameters of the releases that `agents` has no meta-data for."""
 
 from __future__ import annotations
 
@@ -15,11 +11,8 @@ from hadoctor.model.pacemaker import agents
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.target import DISTRIBUTIONS
 
-# Agents and parameters of the releases that `agents.py` has no data for.
-#
 # From the sources of resource-agents 3.9.1 to 4.18.0 and of Pacemaker 1.1.5 to 3.0.2: all parameters that a
 # release declares, or that the agent reads without declaring them.
-
 _OTHER_RELEASE_PARAMETERS = """
     heartbeat:Filesystem kill_signals ocfs2_cluster ocfs2_configfs signal_delay term_signals
     heartbeat:IPaddr netmask
@@ -214,12 +207,11 @@ def suggest_parameter(agent: Agent, name: str) -> str | None:
         candidates = list(names(Place.FENCE))
     normalized = _normalize_name(name)
     equivalent = next((known for known in candidates if _normalize_name(known) == normalized), None)
-    # `distance` is the number of typos to allow. It is higher for a long name, and lower if the name may be
-    # a real parameter of a release that is unknown here.
-    distance = 3 if len(name) >= 9 else 2
+    # Fewer typos are allowed if the name may be a real parameter of a release that is unknown here.
+    max_typos = 3 if len(name) >= 9 else 2
     if not has_complete_history(agent):
-        distance = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
-    return equivalent or suggest(name, candidates, distance=distance)
+        max_typos = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
+    return equivalent or suggest(name, candidates, distance=max_typos)
 
 
 def is_modified_copy(agent: Agent, parameters: Iterable[str]) -> bool:
@@ -234,12 +226,6 @@ def is_modified_copy(agent: Agent, parameters: Iterable[str]) -> bool:
 
 def _normalize_name(name: str) -> str:
     return name.lower().replace("-", "").replace("_", "")
-
-
-# Deprecated and removed agents, and their successors.
-#
-# From the deprecation notes and descriptions in the agents themselves (resource-agents 4.12 to 4.18) and the
-# change logs of Pacemaker.
 
 
 class RetiredAgent(NamedTuple):
@@ -292,9 +278,6 @@ RETIRED_AGENTS: Mapping[str, RetiredAgent] = MappingProxyType(
         "ocf:heartbeat:rkt": RetiredAgent("rkt is no longer maintained", "ocf:heartbeat:podman"),
     }
 )
-
-
-# Features that releases of distributions have dropped. The comment above a row names its source.
 
 
 class DroppedFeatures(NamedTuple):
@@ -388,7 +371,6 @@ def dropped_features(name: str) -> DroppedFeatures:
     if not name:
         return DroppedFeatures()
     latest = _DROPPED.get(_BASED_ON.get(name, name), DroppedFeatures())
-    # `follows` names the previous release of the distribution.
     earlier = dropped_features(DISTRIBUTIONS[name].follows)
     return latest._replace(
         agents={**earlier.agents, **latest.agents},

@@ -1,5 +1,4 @@
-"""What a resource is for, judged by its agent and parameters: a floating IP address, a database, a
-guest."""
+"""What a resource is for, judged by its agent: an IP address, data or a guest."""
 
 from __future__ import annotations
 
@@ -33,7 +32,6 @@ def agent_metadata(resource: Resource) -> Agent | None:
 
 def is_agent(resource: Resource, *names: str) -> bool:
     """Returns whether the resource uses one of these agents or a copy of it, e.g. ocf:heartbeat:IPaddr2."""
-    # `original` is the agent's own name, or for a copy under another provider the name of the copied agent.
     return resource.agent is not None and resource.agent.original in names
 
 
@@ -88,14 +86,11 @@ def has_dangling_reference(resource: Resource) -> bool:
     return len(sets) != len(resource.own_params.sets)
 
 
-# The SAP HANA databases of a configuration.
-
 HANA_AGENTS = ("ocf:suse:SAPHana", "ocf:suse:SAPHanaController")
 
 
 def hana_databases(pacemaker: Pacemaker) -> dict[str, Resource]:
     """Returns the HANA databases that have a valid SID, by that SID in upper case."""
-    # `pacemaker.services` are the primitives that are not fence devices.
     resources = (service for service in pacemaker.services if is_agent(service, *HANA_AGENTS))
     by_sid = {setting_text(resource.param("SID")).upper(): resource for resource in resources}
     return {
@@ -111,10 +106,6 @@ def hana_sites(pacemaker: Pacemaker, sid: str) -> list[str]:
     }
     return sorted(name for name in names if re.fullmatch(r"[\w.-]{1,64}", name))
 
-
-# Floating IP addresses of the cluster: the parameters of ocf:heartbeat:IPaddr2 as the agent reads them.
-#
-# From the agent and its findif.sh of resource-agents 4.12.
 
 _PREFIX_LENGTH = re.compile(r"[0-9]{1,3}", re.ASCII)
 DOTTED_MASK = re.compile(r"(?:[0-9]{1,3}\.){3}[0-9]{1,3}", re.ASCII)
@@ -148,8 +139,6 @@ class FloatingAddress:
     def depends_on_rule(self) -> bool:
         """Returns whether a `<rule>` of the configuration decides one of the parameters, so that its value
         is unknown."""
-        # `lineage` is the resource with the groups and clones that contain it, and `conditional` says
-        # whether any of their parameters depends on a rule.
         return any(
             resource.own_params.depends_on_rule(name)
             for resource in self.resource.lineage

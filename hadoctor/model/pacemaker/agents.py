@@ -1,11 +1,11 @@
 """Resource and fence agents: their parameters, actions and recommended times, from their meta-data.
 
-tests/agents.py generates the tables in `metadata/` from the packages in `SOURCE_PACKAGES`. The tables in
-`metadata/upstream/` have the same form. They hold the agents of vendors and of newer releases, read from
-the source file that each `agent` row names. `TRAITS` adds what the meta-data do not say.
+tests/agents.py generates the tables in `metadata/` from the packages in `SOURCE_PACKAGES`. The tables
+in `metadata/upstream/` have the same form. They hold the agents of vendors and of newer releases, read
+from the source file that each `agent` row names.
 
-A table has tab-separated rows, and the first column is the kind of the row. A `from` row names a package
-with its version. Each `agent` row is followed by the agent's `parameter` and `action` rows.
+A table has tab-separated rows, and the first column is the kind of the row. A `from` row names a
+package with its version. Each `agent` row is followed by the agent's `parameter` and `action` rows.
 
 An agent that is missing here may still exist, so no rule may report it as wrong."""
 
@@ -359,10 +359,6 @@ def _unescape(text: str) -> str:
     """Returns a value of a table with its escaped tabs, newlines and backslashes restored."""
     escapes = {"t": "\t", "n": "\n", "\\": "\\"}
     return re.sub(r"\\([tn\\])", lambda match: escapes[match[1]], text) if "\\" in text else text
-
-
-# Facts that the meta-data of an agent do not contain. They come from its source code and its vendor's
-# guides.
 
 
 class CloneRequirement(NamedTuple):

@@ -258,8 +258,6 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
     return Edit(Span(source, start, end), "") if text[start] in " \t\n" else None
 
 
-# Edits that add something new to a Pacemaker configuration.
-
 _PLAIN_NEW_VALUE = re.compile(r"[\w.:/@%+-]+", re.ASCII)
 """Matches a value that needs neither quotes nor escapes. Unlike `_PLAIN_VALUE`, it excludes `,`, `;` and
 `#`."""

@@ -1,4 +1,6 @@
-"""Fencing: the devices, the nodes that they can fence, the watchdog, and the settings of SBD."""
+"""Fence devices: the nodes that they can fence, their delays and their timeouts.
+
+From daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5 and 3.0.2."""
 
 from __future__ import annotations
 
@@ -17,10 +19,6 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.source import Source, Span
 from hadoctor.target import Target
-
-# Fence devices: the nodes that they can fence, and their delays.
-#
-# From daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5 and 3.0.2.
 
 SBD_AGENTS = ("external/sbd", "fence_sbd")
 """Agents that fence with messages on a shared disk."""
@@ -75,7 +73,6 @@ class FenceDevice:
 
     def depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` of the configuration decides the value of a parameter."""
-        # `lineage` is the resource with the groups and clones that contain it.
         return any(resource.own_params.depends_on_rule(name) for resource in self.resource.lineage)
 
     def text(self, name: str) -> str | None:
@@ -198,8 +195,7 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
             is_device_parameter=True,
         )
     milliseconds, setting = fencing_timeout(pacemaker) or (None, None)
-    # Releases differ in the name of this property (stonith-timeout, fencing-timeout). The first of
-    # `spellings` is the name that the target release prefers.
+    # Releases differ in the name of this property (stonith-timeout, fencing-timeout).
     name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
     return DeviceTimeout(name, milliseconds, setting, is_device_parameter=False)
 
@@ -228,12 +224,6 @@ def priority_delay(pacemaker: Pacemaker) -> Setting | None:
     )
     return setting if milliseconds else None
 
-
-# Parameters of fence devices that list nodes, read as the fencer does.
-#
-# pcmk_host_map has pairs of node and port. `:` or `=` separates node and port; `;`, a blank or a tab ends a
-# pair, **but not a comma**, which belongs to the port. From daemons/fenced/fenced_commands.c and
-# lib/fencing/st_client.c of Pacemaker 2.1.5 and 3.0.2.
 
 _CHAR_OR_ESCAPE = re.compile(r"\\.|[^\\]", re.DOTALL)
 _NODE_NAME = re.compile(r"[a-zA-Z0-9_.-]+")
@@ -336,12 +326,6 @@ def commas_between_pairs(text: str) -> Iterator[tuple[int, int]]:
         yield match.start(), match.end()
 
 
-# Fencing by watchdog (SBD without a disk), as Pacemaker's properties configure it. With
-# stonith-watchdog-timeout (fencing-watchdog-timeout since 3.0.2), a lost node counts as fenced after that
-# time, because its own watchdog has reset it by then. A negative time means twice SBD_WATCHDOG_TIMEOUT
-# (lib/common/watchdog.c of 2.1.5).
-
-
 def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
     """Returns the property stonith-watchdog-timeout if it is set and not 0, or if a rule may set it."""
     conditional = pacemaker.rule_dependent_setting("fencing-watchdog-timeout")
@@ -380,9 +364,6 @@ def is_sbd_running(pacemaker: Pacemaker) -> bool | None:
     return None if setting is None else values.boolean(setting.value or "")
 
 
-# Fence devices that the fencer cannot use, although a node depends on them.
-
-
 class UnusableDevice(NamedTuple):
     """A device that is disabled, or that the location constraints in `bans` keep from being used."""
 
@@ -395,7 +376,6 @@ class UnusableDevice(NamedTuple):
 def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[UnusableDevice]:
     """Yields the disabled or banned devices, except those whose nodes another device can fence."""
     devices = fence_devices(pacemaker)
-    # `pacemaker.fencing` says whether fencing is enabled; it is None if that is unknown.
     if not devices or pacemaker.fencing is not True:
         return
     nodes = NodeNames(pacemaker, corosync)
@@ -428,11 +408,6 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
             continue  # Its nodes no longer exist, which rule FEN010 reports.
         yield candidate
 
-
-# The settings of SBD in /etc/sysconfig/sbd or /etc/default/sbd, as its service reads them.
-#
-# systemd reads the file as the environment of sbd and of Pacemaker: lines NAME=value, with or without
-# quotes, of which the last one applies. Defaults are those of sbd(8).
 
 DEFAULT_WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
@@ -538,13 +513,6 @@ def read_sbd_config(source: Source) -> Sbd:
         at = source.span(start, end) if text else source.span(match.start(1), match.end(2))
         variables[name] = SbdVariable(name, text, at)
     return Sbd(source, variables)
-
-
-# Whether a lost node can be fenced. The scheduler only requests fencing; whether a device can do
-# it is up to the fencer, and a simulation assumes that it succeeds.
-#
-# A device can fence a node if it is meant for that node, is not stopped on purpose, and may be used
-# on one of the remaining nodes. A topology level works if all its devices do.
 
 
 class FencingPredictor:

@@ -1,4 +1,4 @@
-"""The names of meta attributes, and the meta attributes that an agent requires of its clone."""
+"""Names of meta attributes, and of parameters that are probably meant as meta attributes."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
-
-# Names of meta attributes, and of parameters that are probably meant as meta attributes.
 
 PLACE_BY_KIND = {
     "primitive": Place.RESOURCE,
@@ -43,16 +41,12 @@ def as_meta_attribute(name: str, *, certain: bool = False) -> str | None:
 @cache
 def _meta_attribute_names() -> frozenset[str]:
     rows = (option for option in options.OPTIONS if option.place in RSC_DEFAULTS_PLACES)
-    # `legacy` holds the older names of an option.
     return frozenset(name for row in rows for name in (row.name, *row.legacy))
 
 
 def belongs_to_operations(name: str) -> bool:
     """Returns whether `name` is an attribute of operations rather than of resources."""
     return name in ("timeout", "interval", "on-fail", "start-delay", "record-pending", "role")
-
-
-# The meta attributes that an agent requires of its clone, compared with those that the clone has.
 
 
 class UnmetRequirement(NamedTuple):
@@ -74,7 +68,6 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     for requirement in resource.agent_traits.clone_requirements:
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
-        # `waived_by` names a parameter of the agent that turns this requirement off.
         waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
         if (
             waived

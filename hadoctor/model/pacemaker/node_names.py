@@ -120,12 +120,8 @@ def remote_name(resource: Resource) -> str | None:
     return setting.value if setting is not None else None
 
 
-# The nodes of corosync as Pacemaker names them.
-#
 # Pacemaker uses the `name` in the nodelist, otherwise ring0_addr if it is not an IP address, otherwise the
 # node's own host name (lib/cluster/corosync.c of 2.1.5 and 3.0.2). It ignores case.
-
-
 def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[NodelistNode]]:
     """Returns the nodes by their name in lower case, and a list of the nodes for which corosync.conf has no
     name. Pacemaker uses the host name of such a node, which is unknown here."""
@@ -141,9 +137,6 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[No
                 continue
         named.setdefault(entry.text.lower(), node)
     return named, unnamed
-
-
-# The nodes of the CIB compared with those of corosync.conf.
 
 
 class NodeLists(NamedTuple):

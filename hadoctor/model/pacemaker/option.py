@@ -53,7 +53,7 @@ class OptionType(Enum):
     PERCENTAGE = "a percentage"
     PORT = "a port"
     WORD = "one of some words"
-    """One of `Option.words`; case is ignored."""
+    """One of `PacemakerOption.words`; case is ignored."""
     DATE = "a date"
     TEXT = "text"
 

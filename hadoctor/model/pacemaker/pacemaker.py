@@ -151,8 +151,6 @@ class Pacemaker:
         for section in self.configuration.all(name):
             yield from section.children
 
-    # Options
-
     @cached_property
     def properties(self) -> AttributeSets:
         sets = (
@@ -220,8 +218,6 @@ class Pacemaker:
         # An invalid value counts as the default, which is true.
         return values.boolean(setting.value or "") is not False
 
-    # Nodes
-
     @cached_property
     def nodes(self) -> tuple[CibNode, ...]:
         return tuple(
@@ -234,8 +230,6 @@ class Pacemaker:
     def members(self) -> tuple[CibNode, ...]:
         """Returns the nodes that run corosync."""
         return tuple(node for node in self.nodes if node.is_member)
-
-    # Resources
 
     @cached_property
     def top_level_resources(self) -> tuple[Resource, ...]:
@@ -306,8 +300,6 @@ class Pacemaker:
             )
         members = self.tags.get(name, ())
         return tuple(self.resources[member] for member in members if member in self.resources)
-
-    # Constraints
 
     @cached_property
     def constraints(self) -> tuple[Constraint, ...]:
@@ -381,10 +373,6 @@ class ResourcesByPosition:
         while index >= 0 and self._ends[index] <= span.start:
             index = self._parents[index]
         return self._names[index] if index >= 0 else ()
-
-
-# Large configurations have many resources that differ only in their ids and the values of their parameters.
-# To save time, a rule that checks each resource on its own first checks only one resource of each kind.
 
 
 class Sample(Pacemaker):
@@ -469,8 +457,6 @@ def _attributes_except_id(element: Element) -> list[object]:
     return [(name, value.text) for name, value in element.attributes.items() if name != "id"]
 
 
-# The release of Pacemaker that wrote a configuration, so that it can be checked against that release.
-
 _DC_VERSION = rb"""(?m)^(?:[^#\n]*[ \t])?dc-version=["']?([0-9.]+)"""
 """Matches `dc-version=` outside a comment, and captures the numbers of the release."""
 
@@ -482,8 +468,6 @@ def targets_for_crm(data: bytes, targets: Targets) -> Targets:
     This searches the raw bytes, because parsing the text depends on the targets."""
     match = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
     written_by = leading_release(match[1].decode()) if match else ()
-    # `assumed` means that nobody has named a release yet. The origin "cib" marks one that the configuration
-    # names.
     if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
         return targets
     pacemaker, crmsh = nearest("pacemaker", written_by, "cib"), targets.crmsh
@@ -553,7 +537,6 @@ def effective_target(pacemaker: Pacemaker) -> Target:
     A target stands for a whole series, e.g. 2.1 for 2.1.5. If a later release of that series wrote the
     configuration, and the user did not choose an exact release, the later release applies."""
     target, written_by = pacemaker.target, dc_release(pacemaker)
-    # `pinned` means that the user has asked for exactly this release.
     if (
         written_by
         and not target.pinned

@@ -1,4 +1,8 @@
-"""What decides where resources run: bans, colocations and orders with other resources, and connectivity."""
+"""The nodes on which location constraints forbid a resource, whatever else the configuration says.
+
+A score of -INFINITY outweighs every other score. A constraint on a group, clone or bundle also applies
+to the resources in it. Case does not matter in node names. Rules count only if they test nothing but
+the node's name. Tested with crm_simulate of Pacemaker 2.1.5."""
 
 from __future__ import annotations
 
@@ -38,11 +42,6 @@ from hadoctor.model.pacemaker.services import (
 )
 from hadoctor.syntax.element import Element
 
-# Bans: the nodes on which location constraints forbid a resource, whatever else the configuration says. A
-# score of -INFINITY outweighs every other score. A constraint on a group, clone or bundle also applies to
-# the resources in it. Case does not matter in node names. Rules count only if they test nothing but the
-# node's name. Tested with crm_simulate of Pacemaker 2.1.5.
-
 Bans = dict[str, dict[str, Location]]
 """For each resource id, the nodes that the resource is banned from, each with the constraint."""
 
@@ -74,7 +73,6 @@ def banned_from(resource: Resource, all_bans: Bans) -> dict[str, Location]:
     """Returns the nodes that a resource is banned from, by its own constraints and those of its group,
     clone or bundle."""
     by_node: dict[str, Location] = {}
-    # `lineage` is the resource itself and each group, clone or bundle that contains it.
     for owner in resource.lineage:
         for node, location in all_bans.get(owner.id, {}).items():
             by_node.setdefault(node, location)
@@ -198,9 +196,6 @@ def make_exclusion_test(
     return is_excluded
 
 
-# Resources that groups or constraints tie to each other.
-
-
 def constrained_resources(pacemaker: Pacemaker, *kinds: type[Constraint]) -> set[str]:
     """Returns the ids of the top-level resources in these kinds of constraints, even if a constraint names
     only a member, tag or template."""
@@ -284,7 +279,7 @@ def reversed_colocations(pacemaker: Pacemaker) -> Iterator[ConstraintPair]:
             yield pair
 
 
-_Place = tuple[Resource, str]
+_ResourceInRole = tuple[Resource, str]
 """A top-level resource with a role: `promoted`, `unpromoted`, or empty for any."""
 
 
@@ -293,13 +288,13 @@ class Companions:
     of them follows the other. Create it through `pacemaker.cached`."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
-        self._parents: dict[_Place, _Place] = {}
+        self._parents: dict[_ResourceInRole, _ResourceInRole] = {}
         """The places that are on one node, as the trees of a union-find structure."""
-        with_clones: list[tuple[_Place, _Place]] = []
+        with_clones: list[tuple[_ResourceInRole, _ResourceInRole]] = []
         for pair in pacemaker.cached(colocation_pairs):
             ends = [
-                _place(pair.follower, pair.as_follower, pair.score),
-                _place(pair.leader, pair.as_leader, pair.score),
+                _resource_in_role(pair.follower, pair.as_follower, pair.score),
+                _resource_in_role(pair.leader, pair.as_leader, pair.score),
             ]
             # Two resources that each run with some instance of a clone may still be on different nodes.
             if pair.score > 0 and all(map(_is_on_one_node, ends)):
@@ -310,7 +305,7 @@ class Companions:
                     with_clones.append((place, other))
         self._with_clones = {(self._root(place), other) for place, other in with_clones}
 
-    def _root(self, place: _Place) -> _Place:
+    def _root(self, place: _ResourceInRole) -> _ResourceInRole:
         while (parent := self._parents.get(place, place)) != place:
             self._parents[place] = place = self._parents.get(parent, parent)
         return place
@@ -334,11 +329,11 @@ def has_one_primary(resource: Resource) -> bool:
     return setting_text(resource.meta("promoted-max") or resource.meta("master-max")) in ("", "1")
 
 
-def _is_on_one_node(place: _Place) -> bool:
+def _is_on_one_node(place: _ResourceInRole) -> bool:
     return not place[0].clone or (place[1] == "promoted" and has_one_primary(place[0]))
 
 
-def _place(resource: Resource, member: ConstraintMember, score: int) -> _Place:
+def _resource_in_role(resource: Resource, member: ConstraintMember, score: int) -> _ResourceInRole:
     """Returns what a member of a colocation stands for. To avoid one role means to run with the other."""
     if not resource.promotable or (member.role or "started").lower() == "started":
         return resource.outermost, ""
@@ -533,12 +528,9 @@ def has_properties(configuration: Element) -> bool:
     )
 
 
-# Resources that store the connectivity of a node in an attribute, and the rules that read it.
-#
-# `ocf:pacemaker:ping` (and the older pingd) set the attribute in `name`, which defaults to `pingd`.
-
 PING_AGENTS = ("ocf:pacemaker:ping", "ocf:pacemaker:pingd", "ocf:heartbeat:pingd")
 DEFAULT_PING_ATTRIBUTE = "pingd"
+"""The node attribute that these agents set unless their parameter `name` gives another."""
 
 
 def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:

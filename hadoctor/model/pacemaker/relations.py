@@ -1,10 +1,8 @@
-"""The dependencies between resources, from orders, colocations, groups, clones and sets.
+"""Builds the graphs of the orders and colocations of a configuration, to find paths and cycles in
+them. The behaviour of cycles was tested with crm_simulate of Pacemaker 2.1.5.
 
-They are available as graphs, to find paths and cycles, and as a list for each resource. The behaviour of
-cycles was tested with crm_simulate of Pacemaker 2.1.5.
-
-A vertex such as `("db", "start>")` is the beginning of the start of `db`, and `("db", "start.")` is its
-end. Colocations use the same notation with the made-up action `stay`. See `Vertex`."""
+A vertex such as `("db", "start>")` is the beginning of the start of `db`, and `("db", "start.")` is
+its end. Colocations use the same notation with the made-up action `stay`."""
 
 from __future__ import annotations
 
@@ -106,7 +104,7 @@ def is_ordered_before(pacemaker: Pacemaker, first: Resource, second: Resource) -
     """Returns whether a group or any chain of orders starts `first` before `second`; None if the search takes
     too long."""
     # The graph has only the groups that an order names.
-    if (group := first.parent) and group is second.parent and _is_group_option_on(group, "ordered"):
+    if (group := first.parent) and group is second.parent and is_group_option_on(group, "ordered"):
         return group.children.index(first) < group.children.index(second)
     return starts_before(pacemaker.cached(ConstraintGraphs).all_orders, first, second)
 
@@ -256,11 +254,6 @@ def is_promoted(role: str | None) -> bool:
     return (role or "").lower() in PROMOTED_ROLES
 
 
-# A directed graph of resources, and the cycles in it. Each resource has two vertices per phase: its
-# beginning and its end. A group ends when its last member does, so the order `group then web` is an edge
-# from the end of the group to the beginning of `web`. Colocations use the same kind of graph, with the
-# members of a group in reverse, because a later member depends on the earlier one.
-
 MAX_VISITED = 500
 """The number of vertices after which the search for a path gives up."""
 
@@ -374,7 +367,7 @@ class Graph:
                 continue
             todo += resource.children
             children = resource.children[::-1] if backwards else resource.children
-            if resource.kind == "group" and _is_group_option_on(
+            if resource.kind == "group" and is_group_option_on(
                 resource, "ordered" if not backwards else "collocated"
             ):
                 for child, following in pairwise(children):
@@ -405,7 +398,7 @@ class Graph:
             self.add(middle, end, constraint)
 
 
-def _is_group_option_on(group: Resource, name: str) -> bool:
+def is_group_option_on(group: Resource, name: str) -> bool:
     """Returns whether the group's meta attribute `ordered` or `collocated` is true, as it is by default."""
     setting = group.own_meta.get(name)
     return setting is None or values.boolean(setting.value or "") is not False
@@ -452,8 +445,6 @@ def _cyclic_components(edges: dict[Vertex, list[Edge]]) -> Iterator[list[Vertex]
                     if len(component) > 1 or any(edge.to == current for edge in edges[current]):
                         yield component[::-1]
 
-
-# The mandatory relations of each resource: its group, its orders and its colocations.
 
 Relation = Literal["group", "after", "with", "apart", "near"]
 """How a resource depends on another: it follows it in a `group`, starts `after` it, runs `with` it or
@@ -528,22 +519,21 @@ def _colocation_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, Mandat
                 else None
             )
             score = values.score(set_score) if set_score else colocation.score
-            # The fields `by`, `other`, `other_promoted` and `to_promote` of the dependency.
-            fields = (
+            details = (
                 colocation.id,
                 primary.name,
                 is_promoted(primary.role),
                 is_promoted(dependent.role),
             )
             if score == INFINITY and _is_started_or_promoted(dependent):
-                yield dependent.name, MandatoryDependency("with" if by_node else "near", *fields)
+                yield dependent.name, MandatoryDependency("with" if by_node else "near", *details)
             elif (
                 score == -INFINITY
                 and by_node
                 and _is_started_or_promoted(dependent)
                 and _is_started_or_promoted(primary)
             ):
-                yield dependent.name, MandatoryDependency("apart", *fields)
+                yield dependent.name, MandatoryDependency("apart", *details)
 
 
 def _is_started_or_promoted(member: ConstraintMember) -> bool:

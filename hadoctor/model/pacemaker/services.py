@@ -1,4 +1,6 @@
-"""The catalogue of services, and what resources use on their nodes: units, files, mounts and storage."""
+"""The catalogue of services: the built-in services.toml, and the entries that a site (the user's
+organization) adds for its own services. It gives the units, files and attributes of a resource's
+service."""
 
 from __future__ import annotations
 
@@ -24,9 +26,6 @@ from hadoctor.model.pacemaker.resources import AgentSpec, Resource
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
 from hadoctor.util.compat import parse_toml, read_text
-
-# The catalogue of services: the built-in services.toml, and the entries that a site (the user's organization)
-# adds for its own services.
 
 UNIT_CLASSES = ("systemd", "service", "lsb")
 """The resource classes whose type names a systemd unit or an init script, as in `systemd:nginx`."""
@@ -325,8 +324,6 @@ SERVICE_ALIASES = {
 """The agent that runs the same service as a unit. Only site rules use this; see `old_names.txt`."""
 
 
-# The paths that a resource needs on the node where it runs.
-
 ABSOLUTE_PATH = re.compile(r"(?<![\w:/.])(?:/[\w.@+-]+){2,12}|^/[\w.@+-]+(?=/?$)")
 """Matches an absolute path in a value or a command line."""
 _OUTPUT_PARAMETER = re.compile(
@@ -412,8 +409,6 @@ def mount_points(pacemaker: Pacemaker) -> set[str]:
     }
 
 
-# File systems that both the cluster and the host mount.
-
 LOCAL_FILE_SYSTEMS = frozenset(
     "ext2 ext3 ext4 ext4dev xfs jfs reiserfs reiser4 btrfs vfat f2fs zfs".split()
 )
@@ -457,11 +452,6 @@ def double_mounts(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator
                 )
                 yield DoubleMount(service, mount, f"{message} manages it as '{service.id}'")
 
-
-# Resources that build on each other: disks, volumes, file systems, and services with data on them.
-#
-# The agent of a resource tells which of these it is, according to the descriptions in resource-agents 4.12
-# and drbd-utils.
 
 VOLUME_AGENTS = tuple(
     f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "mdraid", "Raid1", "iscsi")

@@ -1,4 +1,9 @@
-"""Sets of name-value pairs, and the nodes and operations that have such sets."""
+"""Sets of name-value pairs, and the value that applies.
+
+In Pacemaker 2.1 and 3.0, a set with a higher score has priority. Of sets with equal scores, the
+**last** one has priority; within a set, the first pair with a name. For cluster properties, the set
+`cib-bootstrap-options` has priority over all others. A set with a rule applies only while the rule is
+true."""
 
 from __future__ import annotations
 
@@ -8,13 +13,6 @@ from typing import NamedTuple
 from hadoctor.model.pacemaker import values
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-
-# Sets of names and values, and the value that applies.
-#
-# In Pacemaker 2.1 and 3.0, a set with a higher score has priority. Of sets with equal scores, the **last**
-# one has priority; within a set, the first pair with a name. For cluster properties, the set
-# `cib-bootstrap-options` has priority over all others. A set with a rule applies only while the rule is
-# true.
 
 BOOTSTRAP_SET_ID = "cib-bootstrap-options"
 FindById = Callable[[str], Element | None]
@@ -154,9 +152,6 @@ NO_SETTINGS = AttributeSets((), lambda _: None)
 """The settings of an owner without any set."""
 
 
-# Nodes of the cluster in the CIB.
-
-
 class CibNode:
     """A `<node>` of the CIB, with its permanent attributes and its capacities."""
 
@@ -194,9 +189,6 @@ class CibNode:
     @property
     def span(self) -> Span:
         return self.element.span
-
-
-# Operations of a primitive, with their intervals and timeouts.
 
 
 class ConfiguredOperation:

@@ -1,5 +1,5 @@
-"""The times of a resource: the timeouts of its actions, the times that its agent recommends, its monitor
-intervals, and the expiry and threshold of its failures."""
+"""The times of a resource's actions: their timeouts, the times that the agent recommends, and the
+intervals of monitors."""
 
 from __future__ import annotations
 
@@ -245,9 +245,6 @@ def format_milliseconds(milliseconds: int) -> str:
     return f"{whole_seconds}s"
 
 
-# Timeouts below the time that an agent needs, grouped by where they are set.
-
-
 class ShortTimeout(NamedTuple):
     """A timeout that is too short."""
 
@@ -302,8 +299,6 @@ def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]
         groups.setdefault(key, []).append(short)
     return list(groups.values())
 
-
-# The number of failures after which a resource leaves its node, and the time after which failures expire.
 
 MIN_FAILURE_TIMEOUT = 120_000
 """The shortest sensible failure-timeout in milliseconds. After a shorter time, the cluster may not have

@@ -140,11 +140,6 @@ def percentage(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> float | Non
 _ASCII_LOWERCASE = {ord(letter): letter.lower() for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ"}
 
 
-# ISO 8601 durations as Pacemaker reads them: `PT10S`, `P1DT2H`. They differ slightly from the standard.
-#
-# From lib/common/iso8601.c of 2.1.5 and 3.0.2. The order of units does not matter; `T` only turns an `M`
-# after it into minutes. Both releases calculate one day too few, as the days of a date begin with 1.
-
 SECONDS_PER_DAY = 86400
 _WHITESPACE = " \t\n\v\f\r"
 _SECONDS_PER_UNIT = {"H": 3600, "S": 1}

@@ -1,4 +1,4 @@
-"""Parses the arguments of pcs commands, and models the corosync.conf that the commands change."""
+"""Parses the arguments of pcs commands."""
 
 from __future__ import annotations
 
@@ -11,8 +11,6 @@ from hadoctor.source import Span
 from hadoctor.syntax import tree
 from hadoctor.syntax.derived import DerivedSource, Piece
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
-
-# The arguments of a command.
 
 IMPLIED = -2
 """Marks a word that pcs adds by itself, so that it is not in the text. The mark is stored in
@@ -100,8 +98,6 @@ def span_of_words(first: Word, following: Sequence[Word | PcsPair]) -> Span:
     """Returns the span from `first` to the last of the `following` words."""
     return Span(first.at.source, first.at.start, (following[-1] if following else first).at.end)
 
-
-# The corosync.conf that pcs writes, while commands change it.
 
 LINK_NUMBERS = range(8)
 """The link numbers that corosync allows."""

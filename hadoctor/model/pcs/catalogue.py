@@ -170,8 +170,6 @@ def _command_tree() -> dict[CommandName, set[str]]:
     return next_words
 
 
-# The forms of the commands, from forms.txt.
-
 _ANY_WORD = ("ANY", "EXPRESSION", "SUBJECT", "TARGET")
 _KEYWORDS = ("op", "meta", "clone", "promotable", "bundle", "then", "with")
 _START = 0
@@ -205,7 +203,7 @@ def _usages() -> dict[CommandName, _Usage]:
     return usages
 
 
-class _Form:
+class FormAutomaton:
     """A form as a finite automaton, so that a command is matched in linear time. A state is the index of a
     word in `symbols`, and `follows` has the states that can come after each."""
 
@@ -260,7 +258,7 @@ class _Form:
         return len(steps) > len(words) and not self.final.isdisjoint(steps[-1])
 
 
-_parse_form = cache(_Form)
+parse_form = cache(FormAutomaton)
 
 
 def _fits(symbol: str, word: str) -> bool:
@@ -275,7 +273,7 @@ def _fits(symbol: str, word: str) -> bool:
 def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs: Target) -> None:
     """Raises an error unless the arguments fit one of the forms."""
     words = [word.text for word in command.words]
-    form = _parse_form(" | ".join(usage.forms))
+    form = parse_form(" | ".join(usage.forms))
     if form.accepts(words):
         return
     steps = list(form.trace(words))
@@ -288,7 +286,7 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
         if near and form.accepts([*words[:index], near, *words[index + 1 :]]):
             raise unexpected_word(command.words[index], [near], "")
     for until, tolerated in usage.tolerated:
-        if (pcs.origin != "chosen" or pcs.series <= release(until)) and _parse_form(
+        if (pcs.origin != "chosen" or pcs.series <= release(until)) and parse_form(
             tolerated
         ).accepts(words):
             raise NotUnderstoodError("pcs may ignore some of its words", command.at)
@@ -303,13 +301,13 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
     error = unexpected_word(word, subcommands, f"unexpected {label} in a pcs command")
     error.expected = expected
     if pcs.origin != "chosen" or pcs.before("0.10"):
-        error.is_valid_in_early_pcs = any(_parse_form(text).accepts(words) for text in usage.early)
+        error.is_valid_in_early_pcs = any(parse_form(text).accepts(words) for text in usage.early)
     raise error
 
 
 def _next_words(text: str, words: Sequence[str]) -> str:
     """Returns what may follow these words in a form that is too long to show; otherwise nothing."""
-    form = _parse_form(text)
+    form = parse_form(text)
     steps = list(form.trace(words))
     if len(text) <= _MAX_FORM_LENGTH or len(steps) <= len(words):
         return ""

@@ -1,5 +1,5 @@
-"""The CIB that pcs commands change, with the lookups, role names and rules that their handlers share. It
-also chooses the releases of pcs and Pacemaker to read the commands for."""
+"""The CIB that pcs commands change, and the lookup of the names that earlier commands must have
+created."""
 
 from __future__ import annotations
 
@@ -111,7 +111,7 @@ class Cib:
         """For each name from `_referenced_names`, the elements that refer to it, as an ordered set."""
         self._pairs: dict[tuple[Element, str | None], Element] = {}
         """The nvpairs, by their list and name."""
-        self._numbers: dict[str, int] = {}
+        self._last_suffixes: dict[str, int] = {}
         """The last numeric suffix that `new_id` has tried for each wanted id."""
         self._locations: dict[tuple[str | None, ...], Element] = {}
         """The first location constraint for each `_location_key`."""
@@ -224,8 +224,8 @@ class Cib:
         """Returns a valid, unused id based on `wanted`, as pcs generates it."""
         id_ = wanted = re.sub(r"\A[^A-Za-z_]|[^\w.-]", "", wanted, flags=re.ASCII)
         while id_ in self._ids:
-            self._numbers[wanted] = self._numbers.get(wanted, 0) + 1
-            id_ = f"{wanted}-{self._numbers[wanted]}"
+            self._last_suffixes[wanted] = self._last_suffixes.get(wanted, 0) + 1
+            id_ = f"{wanted}-{self._last_suffixes[wanted]}"
         return id_
 
     def add(
@@ -282,7 +282,7 @@ class Cib:
         for descendant in element.walk():
             self._forget(descendant)
         # The removal may have freed a suffix, so `new_id` must count from 1 again.
-        self._numbers.clear()
+        self._last_suffixes.clear()
 
     def _detach(self, element: Element) -> None:
         parent = self._parents.pop(element)
@@ -348,9 +348,6 @@ class Cib:
         self.set_pairs(nvset, pairs, empty=empty)
 
 
-# Lookups of names that earlier commands must have created.
-
-
 def require_constraint_resource(cib: Cib, name: Word) -> Word:
     """Returns the name of a resource or tag in a constraint, and records an error if the text does not
     define it."""
@@ -395,8 +392,6 @@ def explain_later_definitions(
             )
 
 
-# The names of roles, which changed with Pacemaker 2.1.
-
 _NEW_ROLE_NAMES = {"Master": "Promoted", "Slave": "Unpromoted"}
 _OLD_ROLE_NAMES = {new: old for old, new in _NEW_ROLE_NAMES.items()}
 ROLES = ("Started", "Stopped", *_NEW_ROLE_NAMES, *_OLD_ROLE_NAMES)
@@ -415,8 +410,6 @@ def stored_role(cib: Cib, word: Word) -> Word:
     modern = cib.targets.pcs.since("0.11") and cib.targets.pacemaker.since("2.1")
     return word.with_text((_NEW_ROLE_NAMES if modern else _OLD_ROLE_NAMES).get(name, name))
 
-
-# The releases of pcs and Pacemaker that commands are read for.
 
 _PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
 """The Pacemaker series that distributions ship with each pcs series. pcs 0.9 is for Pacemaker 1.1, which is
@@ -457,11 +450,8 @@ def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | N
     pcs = [target for target in PCS_TARGETS.values() if target.series < first_rejecting][-1]
     if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_FOR_PCS[pcs.name]:
         return None
-    # The origin "file" says that the release was inferred from the syntax of the checked file.
     return match_releases(targets._replace(pcs=pcs._replace(origin="file")))
 
-
-# The `<rule>` elements that pcs makes from an expression.
 
 _ID_SUFFIXES = {"rule": "rule", "date_spec": "datespec", "duration": "duration"}
 

@@ -156,11 +156,6 @@ def _add_nodes(cib: Cib) -> None:
                 ensure_node(cib, name.value)
 
 
-# Copies of the CIB in files: `cluster cib FILE`, `-f FILE` and `cluster cib-push FILE`. Each CIB is
-# represented by the commands that changed it. Pushing a file undoes the commands that reached the cluster
-# after the file was copied. All other commands apply in the order of the text, even if their file is never
-# pushed, because another script may push it.
-
 _CIB_COMMANDS = ("acl", "alert", "constraint", "node", "property", "resource", "stonith", "tag")
 
 

@@ -1,4 +1,4 @@
-"""Creates, moves and deletes resources and their operations in the CIB, as pcs does."""
+"""Creates, moves and deletes resources in the CIB, as pcs does."""
 
 from __future__ import annotations
 
@@ -313,8 +313,6 @@ def setting_value(resource: Element, tag: str, name: str) -> str | None:
     return next((pair.get("value") for pair in nvpairs if pair.get("name") == name), None)
 
 
-# The operations of a primitive: those that a command gives, and those that pcs takes from the agent.
-
 CHECK_LEVEL = "OCF_CHECK_LEVEL"
 _NEVER_ADDED = ("meta-data", "status", "validate-all")
 """The actions in an agent's metadata that pcs never adds as operations."""
@@ -442,8 +440,6 @@ def operations_named(primitive: Element, name: str) -> list[Element]:
     operations = (op for parent in primitive.all("operations") for op in parent.children)
     return [op for op in operations if op.get("name") == name]
 
-
-# What pcs removes along with a resource.
 
 _MEMBER_TAGS = ("obj_ref", "resource_ref")
 

@@ -1,9 +1,14 @@
 """Validates a configuration against the schema of the CIB.
 
 The RELAX NG files that Pacemaker ships are written here as data, so that hadoctor can give its own
-messages. `shape` defines the building blocks, `resources` and `constraints` describe those sections, and
-`grammar` describes the others and assembles one version of the schema. A "shape" describes an element in
-all versions of the schema, and a "form" is that shape reduced to one version.
+messages. A "shape" describes an element in all versions of the schema, and a "form" is that shape
+reduced to one version.
+
+* Building blocks: `shape`, `attribute_types` and `ncname`.
+* The data: `sections`, `resources`, `nvsets`, `constraints` and `rules`. `forms` assembles one
+  version.
+* The checks: `element_checks`, `choice_checks` and `id_checks`. `valid_elements` saves repeated
+  checks.
 
 The data cover pacemaker-1.0.rng to pacemaker-4.0.rng (3.9 is the newest in 2.1.5). A configuration is
 rejected exactly if libxml2 rejects it with the same schema."""
@@ -85,14 +90,10 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
             spec = form.children.get(child.tag)
             if spec is None:
                 misplaced_ids.update(part.id for part in child.walk())
-            # An `open` form accepts any content, so it needs no check. Only `<status>` has one.
             elif not forms[spec.shape].open:
                 todo.append((child, spec.shape))
     yield from check_duplicate_ids(repeated, first_by_id)
     yield from check_references(references, first_by_id, misplaced_ids)
-
-
-# The check of one element: unknown, missing, invalid and conflicting attributes and children.
 
 
 def check_element(
@@ -253,8 +254,6 @@ def _format_version(schema: Release) -> str:
     return ".".join(map(str, schema))
 
 
-# Ids must be unique in a configuration, and every reference must name an existing id.
-
 MIN_LENGTH_FOR_SUGGESTION = 4
 """The shortest id that gets a suggestion. Shorter ids all resemble each other."""
 MAX_COMPARED_IDS = 2_000
@@ -363,8 +362,6 @@ def _suggest_id(reference: Reference, ids: Mapping[str, Element]) -> str | None:
     candidates = (text for text, element in ids.items() if tags is None or element.tag in tags)
     return suggest(reference.text, list(islice(candidates, MAX_COMPARED_IDS)))
 
-
-# A cache of valid elements, as most elements of a configuration resemble an earlier one.
 
 ElementSignature = tuple[str | None, ...]
 """The name of an element's shape, the names of its attributes and the tags of its children."""

@@ -1,9 +1,6 @@
-"""The CIB's schema for constraints, their resource sets, and rules, written as data (see `shape`).
+"""The CIB's schema for constraints: location, colocation, order and tickets, with their resource sets.
 
-`since` is the first version of the schema with an item, and `until` the first version without it. A `Shape`
-takes its name, its attributes, its children, and the choices between them (`either_of`). A `group` lists the
-names that must occur together, with children written as `<tag>`. The second argument of `child` is the name
-of the child's shape, if that differs from its tag."""
+`shape` explains the notation. In a `group`, a child is written as `<tag>`."""
 
 from __future__ import annotations
 
@@ -28,8 +25,6 @@ from hadoctor.model.cib.schema.shape import (
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release
-
-# Constraints: location, colocation, order and tickets, with their resource sets.
 
 _ACTIONS = enumeration("start promote demote stop")
 _ROLES = "Stopped Started Master Slave"
@@ -178,8 +173,6 @@ CONSTRAINT_SHAPES = (
     Shape("lifetime", (), (child("rule", "rule:constraints-alerts", least=1, most=MANY),)),
 )
 
-
-# Rules, which decide when a set of name-value pairs or a location constraint applies.
 
 _RULE_PARTS = "<expression> <date_expression> <rsc_expression> <op_expression> <rule>"
 # The parts that each operation of a date expression requires besides its id. `start` and `end` are

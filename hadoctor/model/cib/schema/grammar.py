@@ -1,10 +1,4 @@
-"""Assembles one version of the CIB's schema from the shapes of all elements. A shape lists the attributes and
-children that an element may have, and the choices between them (`either_of`). A `group` lists the names that
-must occur together, with children written as `<tag>`. The second argument of `child` is the name of the
-child's shape, if that differs from its tag; `nvset` is a set of name-value pairs.
-
-This module also has the shapes of `<cib>`, `<configuration>`, and all sections except resources and
-constraints."""
+"""Assembles one version of the CIB's schema from the shapes of all elements."""
 
 from __future__ import annotations
 
@@ -319,17 +313,17 @@ def _build_form(shape: Shape, schema: Release) -> ElementForm:
     children = {child.tag: child for child in shape.children if child.since <= schema < child.until}
     ranks = {tag: rank for rank, tags in enumerate(shape.order) for tag in tags.split()}
     known = attributes.keys() | {f"<{tag}>" for tag in children}
-    eithers = tuple(
-        either._replace(groups=_possible_groups(either.groups, known))
-        for either in shape.choices
-        if either.since <= schema < either.until
+    choices = tuple(
+        choice._replace(groups=_possible_groups(choice.groups, known))
+        for choice in shape.choices
+        if choice.since <= schema < choice.until
     )
     return ElementForm(
         attributes,
         tuple(spec.name for spec in attributes.values() if spec.required),
         children,
         tuple(spec for spec in children.values() if spec.least),
-        eithers,
+        choices,
         ranks,
         shape.check,
         shape.open,

@@ -1,9 +1,6 @@
-"""The CIB's schema for resources and for sets of name-value pairs, written as data (see `shape`).
+"""The CIB's schema for resources: primitives, templates, groups, clones and bundles.
 
-`since` is the first version of the schema with an item, and `until` the first version without it. A `Shape`
-takes its name, its attributes, its children, and the choices between them (`either_of`). A `group` lists the
-names that must occur together, with children written as `<tag>`. The second argument of `child` is the name
-of the child's shape, if that differs from its tag."""
+`shape` explains the notation. In a `group`, a child is written as `<tag>`."""
 
 from __future__ import annotations
 
@@ -33,8 +30,6 @@ from hadoctor.model.cib.schema.shape import (
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
-
-# Resources: primitives, templates, groups, clones and bundles.
 
 _EARLY_CLASSES = enumeration("ocf lsb heartbeat stonith upstart")
 _CLASSES = "ocf lsb heartbeat stonith upstart service systemd nagios"
@@ -246,9 +241,6 @@ RESOURCE_SHAPES = (
 )
 
 
-# Sets of name-value pairs ("nvsets"): every element that contains `<nvpair>` elements.
-
-
 class ForbiddenNames(NamedTuple):
     """Names that a pair may not have in schemas from `since` up to, but not including, `until`.
 
@@ -458,7 +450,7 @@ def _context_shapes(
         attribute("name", TEXT),
         attribute("value", TEXT),
     )
-    eithers = (
+    choices = (
         either_of(group("id name", allows="value"), until=references_since),
         either_of(
             group("id-ref", allows="name"),
@@ -468,7 +460,7 @@ def _context_shapes(
         ),
         either_of(group("id-ref"), group("id name value"), since="4.0"),
     )
-    yield Shape(f"nvpair{suffix}", pair_attributes, (), eithers, check=check)
+    yield Shape(f"nvpair{suffix}", pair_attributes, (), choices, check=check)
 
 
 def _nvset_shapes() -> Iterator[Shape]:

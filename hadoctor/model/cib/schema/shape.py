@@ -1,8 +1,8 @@
-"""The building blocks for writing the CIB's schema as data, and the checks of values, ids and alternatives.
+"""The building blocks for writing the CIB's schema as data.
 
-A shape says which attributes and children an element may have at one place, and in which versions. The same
-tag may have several shapes: the pairs in a set of properties differ from those of a resource. `since` is
-always the first schema with an item, and `until` the first schema without it."""
+A shape says which attributes and children an element may have at one place, and in which versions. The
+same tag may have several shapes: the pairs in a set of properties differ from those of a resource.
+`since` is always the first schema with an item, and `until` the first schema without it."""
 
 from __future__ import annotations
 
@@ -18,8 +18,6 @@ from hadoctor.phrase import either
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
-
-# The values of attributes: the data types of the schema, as libxml2 reads them.
 
 INFINITY = ("INFINITY", "+INFINITY", "-INFINITY")
 
@@ -245,9 +243,6 @@ def either_of(
     return Either(groups, required, release(since), release(until))
 
 
-# Valid ids. An id is an NCName with the letters of the first editions of XML 1.0 (appendix B there).
-# libxml2 still requires these letters, so characters beyond U+FFFF are invalid.
-
 XML_WHITESPACE = " \t\r\n"
 """White space in XML."""
 _ASCII_NCNAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
@@ -320,9 +315,6 @@ def _character_class(table: str) -> str:
     )
 
 
-# Attributes and children that exclude or require each other.
-
-
 def check_eithers(
     element: Element, present: set[str], choices: tuple[Either, ...], *, lenient: bool
 ) -> Iterator[ConfigRefusal]:
@@ -333,13 +325,13 @@ def check_eithers(
     another schema version, which is reported already and may be the missing alternative."""
     reported: set[str] = set()
     for choice in choices:
-        for refusal, name in _check_either(element, present, choice, lenient):
+        for refusal, name in _check_choice(element, present, choice, lenient):
             if name not in reported:
                 reported.add(name)
                 yield refusal
 
 
-def _check_either(
+def _check_choice(
     element: Element, present: set[str], choice: Either, lenient: bool
 ) -> Iterator[tuple[ConfigRefusal, str]]:
     """Yields the errors for one choice, each with the name that it is about, so that two choices do not
@@ -423,8 +415,6 @@ def _format_group(group: SchemaGroup) -> str:
         names.append(phrase.either([quote_member(name) for name in group.at_least_one_of]))
     return " with ".join(names)
 
-
-# Suggestions for misspelt names.
 
 MAX_SUGGESTED_WORDS = 200
 """How many different words get a suggestion in one run. A file with more unknown words is probably

@@ -1,13 +1,13 @@
 """Prints a configuration as `crm configure show` does.
 
-The shell prints an object in the crm language only if that text parses back to the same XML. Otherwise it
-prints an `xml` block. This module does that round trip. A "list" here is a list of name-value pairs, such as
-`params` or `meta`.
+The shell prints an object in the crm language only if that text parses back to the same XML. Otherwise
+it prints an `xml` block. A "list" here is a list of name-value pairs, such as `params` or `meta`.
 
-* `tree` holds the CIB as the shell sees it, and quotes values.
-* `resources` formats nodes, resources and rules.
-* `objects` formats all other objects, and puts the objects in order.
-* `plain` recognises ordinary objects, which can skip the round trip."""
+* `tree` holds the CIB as the shell sees it, and `objects` puts its objects in order.
+* `resources`, `rules`, `constraints`, `cluster` and `acls` format them, with the helpers in
+  `printing`.
+* `round_trip` reads an object back, with `restored_ids`. `plain` recognises those that can skip it.
+* `xml_blocks` formats the objects that do not read back."""
 
 from __future__ import annotations
 
@@ -92,9 +92,6 @@ def _format_object(item: PrintableObject, context: PrintContext) -> str:
     return text
 
 
-# Decides which objects are printed in the crm language, and collects their references on the way.
-
-
 def find_printable(
     objects: list[PrintableObject], context: PrintContext, schema: str
 ) -> tuple[list[bool], Mapping[str, str]]:
@@ -142,8 +139,6 @@ def _new_round_trip(
     nodes = {item.identity: item.node for item in objects if item.node.tag == "node"}
     return RoundTripState(context, dialect, resources, nodes, set(), {}, {})
 
-
-# Prints an object and reads it back, as the shell does before it uses the crm language for it.
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")
 REFERABLE_TAGS = frozenset({"utilization", "rule", "operations"})
@@ -251,9 +246,6 @@ def _first_id(target: TreeNode, tag: str, state: RoundTripState) -> str | None:
     return state.first_list_ids[key]
 
 
-# Compares trees as the shell does: order matters only in resource sets and among primitives.
-
-
 def are_equal(left: TreeNode, right: TreeNode) -> bool:
     todo = [(left, right)]
     while todo:
@@ -286,11 +278,6 @@ def _sort_key(node: TreeNode) -> str:
 def _comment_texts(node: TreeNode) -> list[str]:
     return sorted(comment.text.strip() for comment in node.comments or ())
 
-
-# The ids of elements that were read back: taken over from the original object, or generated.
-#
-# The shell gives each element the id of the first similar element of the old object whose id is not
-# taken yet. Only if there is none does it generate one.
 
 SIMILARITY_ATTRIBUTES = {
     "node": ("uname",),

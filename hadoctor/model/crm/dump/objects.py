@@ -1,7 +1,5 @@
-"""Formats constraints, properties, tags, fencing levels, alerts and ACLs in the crm language.
-
-Each `format_` function for an object returns the lines of its statement. This module also lists the objects
-of a configuration in the order of the crm shell."""
+"""The objects of a configuration in the order of the crm shell, each with the function that formats
+it."""
 
 from __future__ import annotations
 
@@ -30,8 +28,6 @@ from hadoctor.model.crm.dump.tree import (
     require_value,
 )
 from hadoctor.model.crm.objects import KINDS
-
-# Location, colocation, order and ticket constraints.
 
 TRUE_VALUES = frozenset({"yes", "true", "on", "1"})
 
@@ -161,8 +157,6 @@ def _is_enabled(node: TreeNode, name: str) -> bool:
     return True if value is None else value.lower() in TRUE_VALUES
 
 
-# Cluster properties, defaults and tags.
-
 DEFAULT_PROPERTY_SET_ID = "cib-bootstrap-options"
 """The id of a property set without one."""
 
@@ -192,9 +186,6 @@ def format_defaults(node: TreeNode, context: PrintContext) -> list[str]:
 def format_tag(node: TreeNode, context: PrintContext) -> list[str]:
     members = [require_value(child.get("id")) for child in node.children]
     return [" ".join(["tag", require_value(node.get("id")), *members]), *description_lines(node)]
-
-
-# The fencing topology.
 
 
 def format_topology(node: TreeNode, context: PrintContext) -> list[str]:
@@ -242,8 +233,6 @@ def _format_devices(by_index: dict[str, str]) -> str:
     except (ValueError, KeyError):
         raise UnprintableError from None
 
-
-# Alerts: the events they select, and their recipients.
 
 ALERT_LISTS = {"instance_attributes": "attributes", "meta_attributes": "meta"}
 
@@ -295,8 +284,6 @@ def _format_recipient(node: TreeNode, context: PrintContext, braces: bool) -> st
             words.append(format_attribute_list(keyword, child, context))
     return " ".join(["to", "{", *words, "}"] if braces else ["to", *words])
 
-
-# Access control: roles, and the users and groups that have them.
 
 ACL_KEYWORDS = {"acl_role": "role", "acl_user": "user"}
 _NAME = r"([a-zA-Z_][a-zA-Z0-9_.-]*)"
@@ -387,9 +374,6 @@ def shorten_xpath(xpath: str) -> str | None:
                 return ":".join([keyword, *captured])
     return None
 
-
-# The shell's objects: which elements are objects, and the order in which they are read and
-# printed.
 
 Writer = Callable[[TreeNode, PrintContext], list[str]]
 

@@ -2,7 +2,7 @@
 
 The shell prints an object in the crm language only if that text reads back to the same XML. Reading
 everything back is slow. An object is plain if it has only known attributes and children, ids everywhere,
-and only values that survive quoting. All other objects go through the round trip in `__init__.py`."""
+and only values that survive quoting. All other objects go through `round_trip`."""
 
 from __future__ import annotations
 

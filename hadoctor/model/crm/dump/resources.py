@@ -1,4 +1,6 @@
-"""Prints nodes and resources in the crm language, with their attribute lists, operations and rules."""
+"""Formats nodes and resources in the crm language, with their attribute lists and operations.
+
+The `…_LISTS` tables map the tag of an attribute list to its keyword."""
 
 from __future__ import annotations
 
@@ -13,9 +15,6 @@ from hadoctor.model.crm.dump.tree import (
     require_value,
 )
 from hadoctor.model.crm.objects import MEMBERS, container_types, node_types
-
-# Nodes, primitives, templates, groups and clones. The `…_LISTS` tables map the tag of an attribute list to
-# its keyword.
 
 NODE_LISTS = {"instance_attributes": "attributes", "utilization": "utilization"}
 PRIMITIVE_LISTS = {
@@ -90,9 +89,6 @@ def format_container(node: TreeNode, context: PrintContext) -> list[str]:
     return lines
 
 
-# Attribute lists: the keyword, the id if it is referenced, the rules and the pairs.
-
-
 def format_attribute_list(
     keyword: str, node: TreeNode, context: PrintContext, extra: str = ""
 ) -> str:
@@ -117,8 +113,6 @@ def format_attribute_list(
             words.append(format_rule(child, context))
     return " ".join(words + pairs)
 
-
-# The operations of a primitive: one `op` line each, followed by the operation's lists.
 
 OPERATION_LISTS = {"instance_attributes": "op_params", "meta_attributes": "op_meta"}
 
@@ -162,8 +156,6 @@ def _format_operation(node: TreeNode, context: PrintContext) -> list[str]:
         lines[0] = "\n".join([*(comment.text for comment in node.comments), lines[0]])
     return lines
 
-
-# Bundles: the container, its network and storage.
 
 BUNDLE_KEYWORDS = {
     "instance_attributes": "params",
@@ -243,8 +235,6 @@ def _format_part_on_several_lines(node: TreeNode) -> str:
     return " ".join(words)
 
 
-# Rules: `rule` and its expressions.
-
 DATE_KEYWORDS = {"in_range": "in", "date_spec": "spec"}
 """The crm keywords for those operations of date expressions that have a different name in the CIB."""
 
@@ -278,8 +268,8 @@ def format_rule(node: TreeNode, context: PrintContext) -> str:
 def _format_expressions(node: TreeNode) -> str:
     """Returns the expressions of a rule, joined by its boolean operator.
 
-    The crm language cannot express nested rules, so they are left out. `dump` then notices that the text
-    does not read back to the same XML, and prints the object as an XML block."""
+    The crm language cannot express nested rules, so they are left out. The text then does not read back
+    to the same XML, so the object is printed as an XML block."""
     operator = node.get("boolean-op") or "and"
     words = []
     for child in node.children:

@@ -1,9 +1,8 @@
-"""The configuration as the crm shell sees it after reading a CIB, and the basics of printing it: quoting
-and XML blocks.
+"""The configuration as the crm shell sees it after reading a CIB.
 
-The shell removes attributes that have their default values, moves the members of a group or clone after its
-attribute lists, and collects comments. In most places it looks only at direct children, so a tree node
-keeps its elements in `children` and its comments separately."""
+The shell removes attributes that have their default values, moves the members of a group or clone
+after its attribute lists, and collects comments. In most places it looks only at direct children, so a
+tree node keeps its elements in `children` and its comments separately."""
 
 from __future__ import annotations
 
@@ -30,11 +29,11 @@ INDENT = "  "
 
 
 class TreeComment(NamedTuple):
-    """A comment before the child with index `place`. `tail` is the white space that follows it in
+    """A comment before the child at `child_index`. `tail` is the white space that follows it in
     Pacemaker's output, which the shell keeps."""
 
     text: str
-    place: int
+    child_index: int
     tail: str
 
 
@@ -107,7 +106,6 @@ def _convert_comments(element: Element, depth: int) -> list[TreeComment]:
     child_count = len(element.children)
     comments = element.comments
     for number, comment in enumerate(comments):
-        # `comment.before` is the index of the child that follows the comment.
         is_last = comment.before >= child_count and number == len(comments) - 1
         tail = "\n" + INDENT * (depth if is_last else depth + 1)
         converted.append(TreeComment(comment.text, min(comment.before, child_count), tail))
@@ -124,7 +122,8 @@ def _move_members_last(node: TreeNode) -> None:
         for child in children:
             lists_before.append(lists_before[-1] + (child.tag not in MEMBERS))
         node.comments = [
-            comment._replace(place=lists_before[comment.place]) for comment in node.comments
+            comment._replace(child_index=lists_before[comment.child_index])
+            for comment in node.comments
         ]
     lists = [child for child in children if child.tag not in MEMBERS]
     node.children = [*lists, *(child for child in children if child.tag in MEMBERS)]
@@ -184,22 +183,19 @@ def _move_comments(node: TreeNode, comments: list[TreeComment]) -> list[TreeComm
     if not node.children:
         return comments
     kept, moved = [], []
-    leading = [comment for comment in comments if comment.place == 0]
+    leading = [comment for comment in comments if comment.child_index == 0]
     position = 0 if leading else 1
     for comment in comments:
-        if comment.place <= position:
+        if comment.child_index <= position:
             kept.append(comment)
         else:
-            moved.append(comment._replace(place=position))
+            moved.append(comment._replace(child_index=position))
     return kept + moved
 
 
 def _with_hash_sign(text: str) -> str:
     text = text.strip()
     return text if text.startswith("#") else f"# {text}"
-
-
-# The context for printing an object.
 
 
 class UnprintableError(Exception):
@@ -227,8 +223,6 @@ def require_value(value: str | None) -> str:
         raise UnprintableError
     return value
 
-
-# Values in the shell's output: which ones are quoted, and how.
 
 UNQUOTED_VALUE = re.compile(r"^[\w.-]+$")
 """A value that needs no quotes. Letters of any alphabet are allowed."""
@@ -280,9 +274,6 @@ def format_set_id(identity: str) -> str:
     return f"{identity}:" if UNQUOTED_VALUE.match(identity) else f'$id="{identity}"'
 
 
-# XML blocks, for objects that the crm language cannot express.
-
-
 def format_xml_statement(node: TreeNode) -> str:
     """Returns the statement `xml <element ...>`. Every line except the last ends in a backslash."""
     lines = [line for line in format_xml(node).split("\n") if line]
@@ -320,7 +311,7 @@ def format_xml(root: TreeNode) -> str:
         comments = list(node.comments or ())
         next_comment = 0
         for number, child in enumerate(node.children):
-            while next_comment < len(comments) and comments[next_comment].place <= number:
+            while next_comment < len(comments) and comments[next_comment].child_index <= number:
                 parts.append(
                     f"{line_break}<!--{_escape_non_ascii(comments[next_comment].text)}-->{comments[next_comment].tail}"
                 )

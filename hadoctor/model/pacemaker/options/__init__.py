@@ -1,10 +1,10 @@
 """All options of Pacemaker, and functions that look them up.
 
-The tables are in `cluster`, `fencing` and `resource`. They come from the daemons' own meta-data (2.1.5) and
-the sources of 2.1.10 and 3.0.2. Differences between releases were tested on those releases.
+The tables are in `cluster`, `fencing`, `resource`, `bundle`, `operation` and `node`; `retired` has the
+options that no release reads. They come from the daemons' own meta-data (2.1.5) and the sources of
+2.1.10 and 3.0.2. Differences between releases were tested on those releases.
 
-A row describes one option in a range of releases, and its `legacy` holds the older names that still work. A
-`Place` is where an option is set: among the cluster properties, on a resource, on an operation and so on."""
+A row describes one option in a range of releases."""
 
 from __future__ import annotations
 
@@ -13,15 +13,28 @@ from functools import cache
 from types import MappingProxyType
 
 from hadoctor.model.pacemaker.option import PacemakerOption, Place
-from hadoctor.model.pacemaker.options import cluster, fencing, resource
-from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
+from hadoctor.model.pacemaker.options import cluster, fencing
+from hadoctor.model.pacemaker.options.resource import (
+    BUNDLE_OPTIONS,
+    CLONE_OPTIONS,
+    GROUP_OPTIONS,
+    NODE_OPTIONS,
+    OPERATION_OPTIONS,
+    REPLACEMENTS,
+    RESOURCE_OPTIONS,
+)
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, Target
 
 OPTIONS: tuple[PacemakerOption, ...] = (
     *cluster.OPTIONS,
     *fencing.OPTIONS,
-    *resource.OPTIONS,
+    *RESOURCE_OPTIONS,
+    *GROUP_OPTIONS,
+    *CLONE_OPTIONS,
+    *BUNDLE_OPTIONS,
+    *OPERATION_OPTIONS,
+    *NODE_OPTIONS,
 )
 
 _VALID_PLACES = {

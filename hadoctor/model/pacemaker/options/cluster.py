@@ -14,17 +14,14 @@ def _property(
     words: tuple[str, ...] = (),
     since: str = "",
     until: str = "",
-    legacy: tuple[str, ...] = (),
-    legacy_warns: bool = False,
-    deprecated: str = "",
-    generated: bool = False,
-    advanced: bool = False,
+    old_names: tuple[str, ...] = (),
+    warns_of_old_names: bool = False,
+    deprecated_since: str = "",
+    is_set_by_cluster: bool = False,
+    is_for_experts: bool = False,
     note: str = "",
 ) -> PacemakerOption:
-    """Returns a row of the table: a property as the releases from `since` to just before `until` know it.
-
-    `words` are the allowed values. `legacy` are older names that still work, with a warning if
-    `legacy_warns`. `generated` means that the cluster sets the property itself."""
+    """Returns a row of the table: a property as the releases from `since` to just before `until` know it."""
     return PacemakerOption(
         Place.PROPERTY,
         name,
@@ -34,17 +31,17 @@ def _property(
         words,
         since,
         until,
-        legacy,
-        legacy_warns,
-        deprecated,
-        generated,
-        advanced,
+        old_names,
+        warns_of_old_names,
+        deprecated_since,
+        is_set_by_cluster,
+        is_for_experts,
         note=note,
     )
 
 
 def _renamed_crmd_option(
-    name: str, meaning: str, default: str, legacy: str
+    name: str, meaning: str, default: str, old_name: str
 ) -> tuple[PacemakerOption, ...]:
     """Returns the rows of a controller option whose old name began with `crmd-`. 2.1.10 warns about that
     name, and 3.0 ignores it."""
@@ -54,8 +51,8 @@ def _renamed_crmd_option(
             OptionType.INTERVAL,
             meaning,
             default,
-            advanced=True,
-            legacy=(legacy,),
+            is_for_experts=True,
+            old_names=(old_name,),
             until="2.1.10",
         ),
         _property(
@@ -63,13 +60,13 @@ def _renamed_crmd_option(
             OptionType.INTERVAL,
             meaning,
             default,
-            advanced=True,
-            legacy=(legacy,),
-            legacy_warns=True,
+            is_for_experts=True,
+            old_names=(old_name,),
+            warns_of_old_names=True,
             since="2.1.10",
             until="3.0",
         ),
-        _property(name, OptionType.INTERVAL, meaning, default, advanced=True, since="3.0"),
+        _property(name, OptionType.INTERVAL, meaning, default, is_for_experts=True, since="3.0"),
     )
 
 
@@ -126,7 +123,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "check what already runs on a node that joins",
         "true",
-        deprecated="3.0.2",
+        deprecated_since="3.0.2",
         note="3.0.2 warns if it is false",
     ),
     _property(
@@ -147,7 +144,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         _ORPHAN_RESOURCES_MEANING,
         "true",
         until="3.0.2",
-        advanced=True,
+        is_for_experts=True,
     ),
     _property(
         "stop-removed-resources",
@@ -155,9 +152,9 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         _ORPHAN_RESOURCES_MEANING,
         "true",
         since="3.0.2",
-        legacy=("stop-orphan-resources",),
-        legacy_warns=True,
-        deprecated="3.0.2",
+        old_names=("stop-orphan-resources",),
+        warns_of_old_names=True,
+        deprecated_since="3.0.2",
         note="Pacemaker warns if it is false",
     ),
     _property(
@@ -166,7 +163,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         _ORPHAN_ACTIONS_MEANING,
         "true",
         until="3.0.2",
-        advanced=True,
+        is_for_experts=True,
     ),
     _property(
         "cancel-removed-actions",
@@ -174,9 +171,9 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         _ORPHAN_ACTIONS_MEANING,
         "true",
         since="3.0.2",
-        legacy=("stop-orphan-actions",),
-        legacy_warns=True,
-        deprecated="3.0.2",
+        old_names=("stop-orphan-actions",),
+        warns_of_old_names=True,
+        deprecated_since="3.0.2",
         note="Pacemaker warns if it is false",
     ),
     _property(
@@ -185,7 +182,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "forget a resource in the executor once it has stopped",
         "false",
         until="3.0",
-        deprecated="2.1",
+        deprecated_since="2.1",
         note="warned about if it is true",
     ),
     _property(
@@ -235,14 +232,18 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "15min",
     ),
     _property(
-        "election-timeout", OptionType.INTERVAL, "time limit for an election", "2min", advanced=True
+        "election-timeout",
+        OptionType.INTERVAL,
+        "time limit for an election",
+        "2min",
+        is_for_experts=True,
     ),
     _property(
         "shutdown-escalation",
         OptionType.INTERVAL,
         "time limit for the shutdown of a node; after it, Pacemaker exits at once",
         "20min",
-        advanced=True,
+        is_for_experts=True,
     ),
     *_renamed_crmd_option(
         "join-integration-timeout",
@@ -274,7 +275,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.POSITIVE,
         "formerly a limit for messages to a client; ignored",
         since="3.0.2",
-        deprecated="3.0.2",
+        deprecated_since="3.0.2",
     ),
     _property(
         "pe-error-series-max",
@@ -316,15 +317,19 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "dc-version",
         OptionType.TEXT,
         "release of Pacemaker on the controlling node",
-        generated=True,
+        is_set_by_cluster=True,
     ),
     _property(
-        "cluster-infrastructure", OptionType.TEXT, "the messaging layer", "corosync", generated=True
+        "cluster-infrastructure",
+        OptionType.TEXT,
+        "the messaging layer",
+        "corosync",
+        is_set_by_cluster=True,
     ),
     _property(
         "last-lrm-refresh",
         OptionType.TEXT,
         "time of the last resource cleanup; only makes the cluster check again",
-        generated=True,
+        is_set_by_cluster=True,
     ),
 )

@@ -1,7 +1,6 @@
-"""Fencing: cluster properties about it, and the parameters that the fencer adds to every device.
+"""The cluster properties about fencing, and the parameters that the fencer adds to every device.
 
-Each row describes an option in the releases from `since` to just before `until`. `words` are its allowed
-values, `legacy` are older names that still work, and `generated` means that the cluster sets it itself."""
+Each row describes an option in the releases from `since` to just before `until`."""
 
 from __future__ import annotations
 

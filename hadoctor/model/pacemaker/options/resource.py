@@ -1,9 +1,9 @@
-"""The options of resources, clones, bundles, operations and nodes, and those that Pacemaker has
-retired.
+"""The meta attributes of resources, groups and clones.
 
-Each row describes an option in the releases from `since` to just before `until`. `words` are its allowed
-values, and `legacy` are older names that still work. `value_if_invalid` is the value that Pacemaker uses
-instead of an invalid one; if it is empty, Pacemaker uses the default."""
+Members inherit those of their group, and the resource in a clone or bundle inherits those of the clone
+or bundle. rsc_defaults have the lowest priority.
+
+Each row describes an option in the releases from `since` to just before `until`."""
 
 from __future__ import annotations
 
@@ -11,10 +11,6 @@ from collections.abc import Mapping
 from types import MappingProxyType
 
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
-
-# Meta-attributes of resources and groups. Members inherit those of their group, and the resource in a clone
-# or bundle inherits those of the clone or bundle. rsc_defaults have the lowest priority.
-
 
 ROLES = ("Stopped", "Started", "Unpromoted", "Promoted", "Slave", "Master")
 
@@ -217,10 +213,6 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
 )
 
 
-# Options of clones that changed between releases. `OPTIONS` derives one row from them for each range of
-# releases. It also lists the other options of clones.
-
-
 _CLONE_PROMOTED_MAX = PacemakerOption(
     Place.CLONE, "promoted-max", OptionType.INTEGER, "instances that may be promoted", "1"
 )
@@ -241,10 +233,6 @@ _GLOBALLY_UNIQUE = PacemakerOption(
 )
 
 
-# An option of bundles that changed between releases; `OPTIONS` lists the others. Whether a release accepts
-# old forms such as `masters` and `rkt` depends on its CIB schema, not on this table.
-
-
 _BUNDLE_PROMOTED_MAX = PacemakerOption(
     Place.CONTAINER,
     "promoted-max",
@@ -252,10 +240,6 @@ _BUNDLE_PROMOTED_MAX = PacemakerOption(
     "containers whose resource may be promoted; above 0 the resource is promotable",
     "0",
 )
-
-
-# Attributes of operations that changed between releases. `OPTIONS` lists the others. op_defaults takes the
-# same names.
 
 
 _RECORD_PENDING = PacemakerOption(
@@ -273,9 +257,6 @@ _TIMEOUT = PacemakerOption(
     "20s",
 )
 
-
-# Names that Pacemaker 2.x and 3.x no longer know. The schemas from 3.0 to 3.10 reject most of these
-# properties; 4.0 accepts and ignores them.
 
 _FORMERLY_WITH_UNDERSCORES = (
     "cluster-recheck-interval dc-deadtime election-timeout no-quorum-policy remove-after-stop"
@@ -316,10 +297,7 @@ REPLACEMENTS: Mapping[tuple[Place, str], str] = MappingProxyType(
 """The replacement of each retired option, by its place and name."""
 
 
-OPTIONS: tuple[PacemakerOption, ...] = (
-    *RESOURCE_OPTIONS,
-    *GROUP_OPTIONS,
-    # Clones
+CLONE_OPTIONS: tuple[PacemakerOption, ...] = (
     PacemakerOption(
         Place.CLONE,
         "clone-max",
@@ -382,7 +360,9 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     _CLONE_PROMOTED_MAX._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
     _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), until="2.1.8"),
     _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
-    # Bundles
+)
+
+BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
     PacemakerOption(
         Place.CONTAINER, "image", OptionType.TEXT, "the image of the container; needed"
     ),
@@ -480,7 +460,9 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     PacemakerOption(
         Place.STORAGE_MAPPING, "options", OptionType.TEXT, "options of the mount: rw, ro, Z"
     ),
-    # Operations
+)
+
+OPERATION_OPTIONS: tuple[PacemakerOption, ...] = (
     PacemakerOption(
         Place.OPERATION,
         "interval",
@@ -549,7 +531,9 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "0",
         note="the agent's meta-data list the levels as depth",
     ),
-    # Node attributes that the cluster itself reads. Any other name is for rules and agents.
+)
+
+NODE_OPTIONS: tuple[PacemakerOption, ...] = (
     PacemakerOption(
         Place.NODE,
         "standby",

@@ -1,10 +1,7 @@
 """The handlers for the pcs commands that change the configuration, one function for each command.
 
-* `cluster` handles properties, node attributes, defaults, fencing levels, tags, alerts and ACLs.
-* `constraints` handles constraints.
-* `corosync` handles the commands that change corosync.conf.
-* `groups` handles groups, clones, bundles, remote nodes and guest nodes.
-* `resources` handles primitives and fence devices."""
+Each module is named after what its commands change. `unchecked` has the commands whose effect is
+unknown."""
 
 from __future__ import annotations
 

@@ -1,8 +1,6 @@
-"""The pcs commands about the whole cluster: properties, defaults, fencing levels, tags, alerts and
-ACLs.
+"""The pcs commands that set cluster properties and the attributes of nodes.
 
-Each handler applies one command to a model of the CIB. An `OldForm` records syntax that pcs rejects from the
-given release on, with the form to use instead."""
+Each handler applies one command to a model of the CIB."""
 
 from __future__ import annotations
 
@@ -36,8 +34,6 @@ from hadoctor.model.pcs.commands import Handler, command
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
-
-# Cluster properties, and the attributes of nodes.
 
 _PROPERTY_SET_ID = "cib-bootstrap-options"
 
@@ -118,8 +114,6 @@ def ensure_node(cib: Cib, name: Word) -> Element:
     return existing or cib.add(nodes, "node", name.at, {"id": name.text, "uname": name})
 
 
-# The defaults for resources and operations.
-
 _DEFAULTS_SET_TAG = "meta_attributes"
 _MAX_NAME_LENGTH_IN_ID = 20
 """pcs uses only this many characters of a name in the id of a default's nvpair."""
@@ -198,8 +192,6 @@ def _add_defaults_set(cib: Cib, invocation: Invocation, options: Attributes) -> 
 def _set_defaults(cib: Cib, nvset: Element, settings: Sequence[PcsPair]) -> None:
     cib.set_pairs(nvset, settings, name_in_id=_MAX_NAME_LENGTH_IN_ID)
 
-
-# Fencing levels.
 
 _TARGET_ATTRIBUTES = {"node": "target", "": "target", "regexp": "target-pattern"}
 """The CIB attribute for each prefix in `node%NAME`, `NAME` and `regexp%PATTERN`."""
@@ -314,9 +306,6 @@ def _remove_levels(cib: Cib, wanted: Mapping[str, Word]) -> bool:
     return bool(levels)
 
 
-# Tags: names for several resources.
-
-
 @command("tag create")
 def create_tag(cib: Cib, invocation: Invocation) -> None:
     require_different(invocation.words)
@@ -357,8 +346,6 @@ def update_tag(cib: Cib, invocation: Invocation) -> None:
 def delete_tags(cib: Cib, invocation: Invocation) -> None:
     remove_named(cib, invocation.words, "tag")
 
-
-# Alerts and their recipients.
 
 _ALERT_LISTS = {"options": "instance_attributes", "meta": "meta_attributes"}
 
@@ -418,8 +405,6 @@ def update_alert_or_recipient(cib: Cib, invocation: Invocation) -> None:
 def delete_alert_or_recipient(cib: Cib, invocation: Invocation) -> None:
     remove_named(cib, invocation.words, "alert", "recipient")
 
-
-# Access control: roles with their permissions, users and groups.
 
 _SCOPES = {"xpath": "xpath", "id": "reference"}
 _ASSIGNEE_TAGS = {"user": "acl_target", "group": "acl_group"}
@@ -553,9 +538,6 @@ def _unassign(cib: Cib, invocation: Invocation, assignee: Element, role: Word) -
         cib.remove(reference)
     if references and not assignee.children and "--autodelete" in invocation.options:
         cib.remove(assignee)
-
-
-# Commands that change a configuration, but are only listed as not checked.
 
 
 @command("cluster edit", "config restore", "config checkpoint restore", "config import-cman")

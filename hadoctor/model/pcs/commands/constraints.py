@@ -1,7 +1,7 @@
 """The pcs commands that create and remove constraints.
 
-Each handler applies one command to a model of the CIB. An `OldForm` records syntax that pcs rejects from the
-given release on, with the form to use instead."""
+Each handler applies one command to a model of the CIB. The removal of an unknown constraint is not an
+error, as scripts often delete leftovers."""
 
 from __future__ import annotations
 
@@ -32,8 +32,6 @@ from hadoctor.model.pcs.cib import (
 from hadoctor.model.pcs.commands import command
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Expression, Invocation, Word
-
-# Location constraints and their rules.
 
 _RULE_OPTIONS = ("id", "role", "score", "score-attribute")
 _CONSTRAINT_OPTIONS = ("constraint-id", "resource-discovery")
@@ -138,8 +136,6 @@ def _add_location_rule(
     default = None if "score-attribute" in options else "INFINITY"
     add_rule(cib, constraint, expression, {"score": default, **options})
 
-
-# Order, colocation and ticket constraints without sets.
 
 _ACTIONS = ("start", "stop", "promote", "demote")
 _SYMMETRY = {"symmetrical": "true", "nonsymmetrical": "false"}
@@ -272,8 +268,6 @@ def _is_score_or_option(word: Word) -> bool:
     return "=" in word.text or number.upper() in ("INFINITY", "INF") or number.isdecimal()
 
 
-# Constraints with sets of resources.
-
 _CASE_CONVERSIONS = {"kind": str.capitalize, "symmetrical": str.lower, "loss-policy": str.lower}
 
 
@@ -320,8 +314,6 @@ def _set_constraint_id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
     abbreviations = [text[:1] + text[-1:] for members in texts for text in members]
     return f"{kind}_set_{''.join(abbreviations[:3])}"
 
-
-# Commands that remove constraints. An unknown name is not an error, as scripts often delete leftovers.
 
 _CONSTRAINT_TAGS = ("rsc_location", "rsc_order", "rsc_colocation", "rsc_ticket")
 

@@ -1,8 +1,7 @@
 """The pcs commands that change corosync.conf: nodes, links, totem, quorum and SBD.
 
-`cib.confs` holds the files that the commands have created. Its `latest_file` returns a list with the last
-file, which is empty before the first `cluster setup`. In that case `last_or_excerpt` returns the `excerpt`:
-a partial file that only collects the options, so that they can still be checked."""
+A command changes the file of the latest `cluster setup`. Before the first one, a partial file collects
+the options, so that they can still be checked."""
 
 from __future__ import annotations
 
@@ -28,8 +27,6 @@ from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.source import Span
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
-
-# The nodes, links and totem options in corosync.conf.
 
 MAX_CLUSTERS = 20
 """The maximum number of `cluster setup` commands in one text that are checked."""
@@ -339,9 +336,6 @@ def _set_link(conf: CorosyncConf, number: Word, options: Iterable[PcsPair], at: 
             )
         elif option.name.text != "linknumber":
             link.update([option], "knet_" if option.name.text in _KNET_OPTIONS else "")
-
-
-# The quorum options and the quorum device in corosync.conf, and the effect of SBD on them.
 
 
 @command("quorum update")

@@ -1,7 +1,6 @@
-"""The pcs commands for groups, clones, bundles, remote nodes and guest nodes.
+"""The pcs commands for groups and clones.
 
-Each handler applies one command to a model of the CIB. An `OldForm` records syntax that pcs rejects from the
-given release on, with the form to use instead."""
+Each handler applies one command to a model of the CIB."""
 
 from __future__ import annotations
 
@@ -27,8 +26,6 @@ from hadoctor.model.refusal import RefusalTopic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
-
-# Groups and clones.
 
 
 @command("resource group add")
@@ -65,7 +62,6 @@ def ungroup(cib: Cib, invocation: Invocation) -> None:
 def _remove_from_group(cib: Cib, group: Element, leaving: list[Element]) -> None:
     """Moves members out of a group, and removes the group if it is left empty. The only member of a cloned
     group takes the group's place in the clone."""
-    # `outermost_wrapper` is the outermost group or clone that holds nothing else, or else the member itself.
     is_only_member = (
         bool(leaving) and resources.outermost_wrapper(cib, leaving[0]) is not leaving[0]
     )
@@ -155,8 +151,6 @@ def unclone(cib: Cib, invocation: Invocation) -> None:
         remove_references(cib, ancestors[-1].id)
         resources.move(cib, resource, cib.section("resources"))
 
-
-# Bundles: containers that the cluster runs.
 
 _CONTAINERS = ("docker", "podman", "rkt")
 _MAPPING_TAGS = {
@@ -280,8 +274,6 @@ def _change_bundle(
             cib, bundle, "target-role", "Stopped", invocation.options["--disabled"].at
         )
 
-
-# Remote nodes and guest nodes, which are resources in the configuration.
 
 _GUEST_ATTRIBUTES = ("remote-node", "remote-addr", "remote-port", "remote-connect-timeout")
 

@@ -1,7 +1,6 @@
 """The pcs commands that create and change primitives and fence devices.
 
-Each handler applies one command to a model of the CIB. An `OldForm` records syntax that pcs rejects from the
-given release on, with the form to use instead."""
+Each handler applies one command to a model of the CIB."""
 
 from __future__ import annotations
 
@@ -25,8 +24,6 @@ from hadoctor.model.pcs.resources import CHECK_LEVEL, CLONES, META, PARAMETERS, 
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, Word
-
-# New primitives and fence devices.
 
 _OLD_OPTIONS = ("--clone", "--master")
 _WRAPPER_KEYWORDS = ("clone", "promotable", "master", "bundle", "group", *_OLD_OPTIONS)
@@ -176,9 +173,6 @@ def _parse_group_arguments(
             "expected group ID [before|after ID]", span_of_words(keyword, words)
         )
     return (words[0], words[2], None) if words[1].text == "before" else (words[0], None, words[2])
-
-
-# Changes to existing resources and fence devices.
 
 
 @command("resource update", "stonith update")

@@ -1,10 +1,10 @@
 """Reads pasted output of `pcs config` and of the commands that print parts of it. One tolerant reader
 serves all releases.
 
-This module finds out which commands a paste shows, and whether it shows the whole configuration.
-
-* `outline` nests the lines, even if their indentation is lost, and reads attributes, lists and rules.
-* `sections` reads resources, constraints, nodes, properties and the other sections."""
+* `paste` is the entry point. It finds out which commands a paste shows.
+* `outline` nests the lines, even if their indentation is lost.
+* `builder` adds attributes, lists and rules to the CIB.
+* `resources`, `constraints` and `cluster` read the sections."""
 
 from __future__ import annotations
 
@@ -114,8 +114,6 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
             _add_cluster_name(cib, entries)
     cib.generate_missing_ids()
     all_entries = [nested for entries in outputs for top in entries for nested in top.walk()]
-    # `cib.skipped` has the lines that were not understood, and `cib.left_out` the constraints that pcs prints
-    # only in part.
     return LoadedOutput(
         cib.configuration,
         not cib.skipped,
@@ -179,9 +177,9 @@ def _parse_entries(output: _CommandOutput) -> list[OutlineEntry]:
         if output.command.startswith(command):
             at = rows[0].at._replace(end=rows[0].at.start)
             # The heading must be indented less than the rows, so that `parse_outline` nests them under it.
-            flat = len({row.indent for row in rows}) == 1
-            rows = [PcsOutputLine(rows[0].indent - (not flat), heading, (), at), *rows]
-            return parse_outline(rows if not flat else [rows[0]._replace(indent=-1), *rows[1:]])
+            is_unindented = len({row.indent for row in rows}) == 1
+            indent = -1 if is_unindented else rows[0].indent - 1
+            return parse_outline([PcsOutputLine(indent, heading, (), at), *rows])
     return parse_outline(rows)
 
 

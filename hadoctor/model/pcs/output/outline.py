@@ -1,7 +1,7 @@
-"""Turns the lines that a pcs command printed into a tree of entries, and reads the parts that all sections
-have.
+"""Turns the lines that a pcs command printed into a tree of entries.
 
-The labels of the lines determine which nestings are possible, and the indentation decides between them."""
+The labels of the lines determine which nestings are possible, and the indentation decides between
+them."""
 
 from __future__ import annotations
 
@@ -141,9 +141,9 @@ def kind_of(line: PcsOutputLine) -> str:
 
 
 def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
-    """Nests the lines and returns the top-level entries. The text is `flat` if its indentation was lost."""
-    flat = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
-    flat &= len(lines) > 2 and lines[0].indent >= lines[1].indent
+    """Nests the lines and returns the top-level entries."""
+    is_unindented = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
+    is_unindented &= len(lines) > 2 and lines[0].indent >= lines[1].indent
     # From 0.11.3 on, pcs prints the ungrouped resources first, so a resource after a group belongs to it.
     # These releases are recognised by `Attributes: ID` on a line of its own.
     ungrouped_first = any(
@@ -154,13 +154,14 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
     for line in lines:
         entry = OutlineEntry(kind_of(line), line)
         while path and not (
-            _continues(path[-1], line, flat) or _can_contain(path[-1], entry, flat)
+            _continues(path[-1], line, is_unindented)
+            or _can_contain(path[-1], entry, is_unindented)
         ):
             path.pop()
-        # In flat text of an older release, a resource after a group member may or may not be in that group.
-        # It becomes a top-level entry, with `is_doubtful` set.
+        # In unindented text of an older release, a resource after a group member may or may not be in that
+        # group. It becomes a top-level entry.
         if (
-            flat
+            is_unindented
             and path
             and not ungrouped_first
             and _last_child_is(path[-1], "primitive")
@@ -170,11 +171,11 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
             path.clear()
         for ancestor in path:
             ancestor.end = line.at.end
-        if path and _continues(path[-1], line, flat):
+        if path and _continues(path[-1], line, is_unindented):
             path[-1].rows.append(line)
             continue
         entry.is_doubtful |= (
-            flat and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
+            is_unindented and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
         )
         (path[-1].children if path else top).append(entry)
         if len(path) < _MAX_DEPTH:
@@ -186,11 +187,11 @@ def _last_child_is(entry: OutlineEntry, *kinds: str) -> bool:
     return bool(entry.children) and entry.children[-1].kind in kinds
 
 
-def _continues(entry: OutlineEntry, line: PcsOutputLine, flat: bool) -> bool:
+def _continues(entry: OutlineEntry, line: PcsOutputLine, is_unindented: bool) -> bool:
     if (
         line.label
         or entry.kind not in _CONTINUATION_SHAPES
-        or not (flat or line.indent > entry.line.indent)
+        or not (is_unindented or line.indent > entry.line.indent)
     ):
         return False
     # The names under `Corosync Nodes` and `Pacemaker Nodes` are all on one line.
@@ -199,13 +200,13 @@ def _continues(entry: OutlineEntry, line: PcsOutputLine, flat: bool) -> bool:
     return bool(re.fullmatch(_CONTINUATION_SHAPES[entry.kind], line_shape(line.items)))
 
 
-def _can_contain(parent: OutlineEntry, entry: OutlineEntry, flat: bool) -> bool:
+def _can_contain(parent: OutlineEntry, entry: OutlineEntry, is_unindented: bool) -> bool:
     if entry.kind not in _ALLOWED_CHILDREN.get(parent.kind, ()):
         return False
     # These contain only one resource, and pcs prints it last.
     if parent.kind in ("Clone", "Master", "Bundle") and _last_child_is(parent, *RESOURCES):
         return False
-    if flat:
+    if is_unindented:
         return not (
             parent.kind in RESOURCES
             and entry.kind in _SETTING_KINDS
@@ -222,8 +223,6 @@ def _is_past_settings(parent: OutlineEntry, entry: OutlineEntry) -> bool:
     come first in a resource, and each kind appears once."""
     return _last_child_is(parent, entry.kind, "Operations", *RESOURCES)
 
-
-# The parts that the readers of all sections share: attributes, lists of settings, and rules.
 
 LIST_TAGS = {
     "Attributes": "instance_attributes",

@@ -1,9 +1,5 @@
-"""Reads the sections of `pcs config`: resources, constraints, nodes, properties and the rest.
-
-An `OutlineEntry` is a line of the output with the lines that continue it (`rows`) and the entries nested
-under it (`children`). `cib.add_for_entry` adds the element for an entry. `cib.read_each` and `cib.attempt`
-skip what is not understood. `line_shape` gives a character for each item of a line: `w` for a word, and `:`
-for `name:`."""
+"""Reads the cluster-wide sections of `pcs config`: nodes, properties, defaults, fencing levels, tags,
+alerts and ACLs."""
 
 from __future__ import annotations
 
@@ -37,8 +33,6 @@ from hadoctor.model.pcs.output.outline import (
 )
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Item, Parenthesized, PcsPair, Word
-
-# Nodes, properties, defaults, fencing levels, tags, alerts and ACLs.
 
 BOOTSTRAP = "cib-bootstrap-options"
 _RARE_PROPERTIES = {"election-timeout", "pe-warn-series-max", "node-health-yellow"}
@@ -184,8 +178,6 @@ def _add_permission(cib: CibBuilder, role: Element, entry: OutlineEntry) -> None
     )
 
 
-# Resources, groups, clones and bundles.
-
 _OPERATION_ATTRIBUTES = frozenset(
     "interval timeout role on-fail enabled record-pending start-delay interval-origin description"
     " requires".split()
@@ -297,8 +289,6 @@ def _add_operation_parameters(
         at = settings[0].at._replace(end=settings[-1].at.end)
         add_pairs(cib, cib.add(operation, "instance_attributes", at), settings)
 
-
-# Constraints. pcs 0.11.6 changed their wording: `a then b` became `resource 'a' then resource 'b'`.
 
 CONSTRAINT_SECTIONS = {
     "Location Constraints": "rsc_location",

@@ -1,12 +1,10 @@
-"""Writes a configuration as pcs commands. Anything that pcs has no command for becomes XML for cibadmin.
+"""Writes a configuration as pcs commands. Anything that pcs has no command for becomes XML for
+cibadmin.
 
-`configuration_steps` is the entry point. This module also writes the cluster-wide sections, and expands
-what pcs does not support, such as templates.
-
-* `resources` writes resources and constraints.
-* `step` defines the steps, writes rules, and checks that pcs cannot mistake a name for an option.
-
-`allow_only` and `require_word` raise NoCommandError for an element or a word that pcs cannot express."""
+* `configuration` is the entry point.
+* `expansion` replaces what pcs does not support, such as templates.
+* `resources`, `constraints`, `rules` and `cluster` write the sections.
+* `step` defines the steps, and checks that pcs cannot mistake a name for an option."""
 
 from __future__ import annotations
 
@@ -38,8 +36,6 @@ from hadoctor.model.pcs.write.step import (
 from hadoctor.source import TooLargeError
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.target import Target, Targets
-
-# A whole configuration as steps. Each step comes after the steps that it refers to.
 
 SET_BY_THE_CLUSTER = (
     "cluster-infrastructure",
@@ -134,9 +130,6 @@ def _xml_step(element: Element, section: Element, what: str) -> CibadminCall:
     return cibadmin_call(copy_element(section, [element]), what, *arguments, at=element)
 
 
-# Writes the cluster-wide sections: properties, defaults, nodes, fencing levels, tags, alerts and ACLs.
-
-
 def property_steps(nvset: Element, targets: Targets) -> Steps:
     if nvset.id != BOOTSTRAP_SET_ID:
         raise NoCommandError(f"a set of properties other than {BOOTSTRAP_SET_ID}")
@@ -182,7 +175,6 @@ def node_steps(element: Element) -> Steps:
     another id there."""
     if element.get("type") == "remote" and element.children:
         raise NoCommandError("the attributes of a remote node that has not yet joined")
-    # `unwritten` tracks the parts of the element that no command has written yet; `take` removes one.
     unwritten, name = UnwrittenParts(element, "uname", "type"), element.get("uname") or element.id
     try:
         require_word(name)
@@ -282,9 +274,6 @@ def acl_steps(element: Element) -> Steps:
     yield pcs_call(*words)
 
 
-# Rewrites a configuration into an equivalent one that a release of pcs supports: without templates and
-# id-refs, and with that release's names for promotable clones and their roles.
-
 MAX_DEPTH = 64
 _NEW_ROLE_NAMES = {"Master": "Promoted", "Slave": "Unpromoted"}
 _NEW_LIMIT_NAMES = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
@@ -297,8 +286,7 @@ def expand_configuration(configuration: Element, pcs: Target) -> Element:
 
 
 class _Expansion:
-    """Makes the expanded copy of a configuration. `users` holds the primitives that are based on each
-    template, and `budget` limits the size of the copy."""
+    """Makes the expanded copy of a configuration, within a budget for its size."""
 
     def __init__(self, configuration: Element, pcs: Target) -> None:
         self.configuration, self.pcs = configuration, pcs
@@ -306,10 +294,12 @@ class _Expansion:
         elements = list(configuration.walk())
         self.by_id = {(element.tag, element.id): element for element in elements}
         self.ids = {element.id for element in elements}
-        self.users: dict[str, list[Element]] = {}
+        self.primitives_by_template: dict[str, list[Element]] = {}
         for element in elements:
             if ("template", element.get("template")) in self.by_id:
-                self.users.setdefault(element.get("template") or "", []).append(element)
+                self.primitives_by_template.setdefault(element.get("template") or "", []).append(
+                    element
+                )
         self.roles = (
             _NEW_ROLE_NAMES
             if pcs.since("0.11")
@@ -328,7 +318,7 @@ class _Expansion:
             for element in section.walk()
             for value in element.attributes.values()
         }
-        if tags := [self.tag(name) for name in self.users if name in referenced]:
+        if tags := [self.tag(name) for name in self.primitives_by_template if name in referenced]:
             root.children.append(_new_element("tags", root, *tags))
         return root
 
@@ -340,7 +330,7 @@ class _Expansion:
         """Yields an `<obj_ref>` for each primitive that is based on a template."""
         return (
             _new_element("obj_ref", primitive, id=primitive.id)
-            for primitive in self.users[template]
+            for primitive in self.primitives_by_template[template]
         )
 
     def element(self, original: Element, owner: str, depth: int) -> Element:
@@ -356,7 +346,7 @@ class _Expansion:
             result = copy_element(result, id=self.new_id(f"{owner}-{original.id}"))
         for child in original.children:
             result.children += self.children(child, owner, result.id or original.tag, depth + 1)
-        if original.get("template") in self.users:
+        if original.get("template") in self.primitives_by_template:
             return self.with_template(
                 result, self.by_id["template", original.get("template") or ""]
             )
@@ -371,11 +361,11 @@ class _Expansion:
             yield copy_element(
                 resolved, resolved.children, name=child.get("name") or resolved.get("name")
             )
-        elif child.tag == "obj_ref" and child.id in self.users:
+        elif child.tag == "obj_ref" and child.id in self.primitives_by_template:
             yield from self.references(child.id)
         elif child.tag == "rsc_location" and self.pcs.since("0.12"):
             yield from self.split_by_rule(self.element(child, owner, depth))
-        elif child.tag != "template" or child.id not in self.users:
+        elif child.tag != "template" or child.id not in self.primitives_by_template:
             yield self.element(child, owner, depth)
 
     def new_id(self, wanted: str) -> str:

@@ -1,9 +1,7 @@
-"""Writes resources and constraints as pcs commands.
+"""Writes resources as pcs commands.
 
-`allow_only(element, attributes, children)` and `require_word(text, keywords, pattern)` raise NoCommandError
-for what pcs cannot express; the caller then writes the element as XML. `UnwrittenParts` tracks the parts of
-an element that no command has written: `take` returns a list as pcs words, and `steps` adds the rest with
-cibadmin."""
+For an element that pcs cannot express, these functions raise NoCommandError. The caller then writes
+the element as XML."""
 
 from __future__ import annotations
 
@@ -25,8 +23,6 @@ from hadoctor.model.pcs.write.step import (
 )
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
-
-# Resources.
 
 _RESOURCE_KEYWORDS = ("op", "meta", "clone", "promotable", "master", "bundle", "group")
 _BOOLEAN_ATTRIBUTES = ("enabled", "record-pending")
@@ -94,14 +90,13 @@ def _agent_name(primitive: Element) -> str:
     known = standard in ("ocf", "systemd", "service", "lsb", "stonith")
     if not known or (standard == "ocf") != (provider is not None):
         raise NoCommandError(f"this agent of class {standard}")
-    # `names` holds the provider and the type. "_" lets a missing provider pass the check, and is not
-    # printed.
-    names = [
+    # "_" lets a missing provider pass the check, and is not printed.
+    provider_word, type_word = [
         require_word(name, pattern=r"\w[\w.@/+-]*")
         for name in (provider or "_", primitive.get("type"))
     ]
-    prefix = {"stonith": "", "ocf": f"ocf:{names[0]}:"}.get(standard or "", f"{standard}:")
-    return prefix + names[1]
+    prefix = {"stonith": "", "ocf": f"ocf:{provider_word}:"}.get(standard or "", f"{standard}:")
+    return prefix + type_word
 
 
 def _all_operation_words(primitive: Element, unwritten: UnwrittenParts) -> list[list[str]]:
@@ -196,8 +191,6 @@ def _bundle_steps(bundle: Element, pcs: Target) -> Steps:
         yield from _primitive_steps(primitive, pcs, "bundle", bundle.id, force=not reachable)
     yield from unwritten.steps("resources")
 
-
-# Constraints.
 
 _CONSTRAINT_KEYWORDS = "with then set setoptions rule add remove delete show config list".split()
 _SCORE = r"[+-]?(INFINITY|\d+)"

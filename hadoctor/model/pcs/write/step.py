@@ -1,4 +1,4 @@
-"""The steps that build a configuration, and the functions that write their arguments, including rules.
+"""The steps that build a configuration, and the functions that write their arguments.
 
 These functions raise NoCommandError for anything that pcs cannot express or would misread."""
 
@@ -172,8 +172,6 @@ class UnwrittenParts:
             remainder = copy_element(self._element, self.children, **dict.fromkeys(self._written))
             yield cibadmin_call(remainder, self.what, "--modify", "--scope", section)
 
-
-# Rule expressions.
 
 _COMPARISONS = ("lt", "gt", "lte", "gte", "eq", "ne")
 _VALUE_PATTERNS = {

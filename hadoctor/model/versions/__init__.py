@@ -1,6 +1,8 @@
 """Compares two versions of a Pacemaker configuration.
 
-The difference between their objects is split into edits, which can be described and applied one by one."""
+* `parts` treats a configuration as named objects with parts, which can be compared and mixed.
+* `edits` splits the difference into edits that can be made one by one.
+* `descriptions` describes an edit, and finds its place in the text."""
 
 from __future__ import annotations
 
@@ -23,10 +25,6 @@ from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.element import Element, Value
 from hadoctor.util.secrets import is_secret_name, secret_places
-
-# A configuration as named objects with parts, so that two can be compared and mixed.
-#
-# crmsh and pcs generate different ids for everything inside an object, so only names and content count.
 
 NVSET_TAGS = frozenset((*NVSETS, "cluster_property_set"))
 SETTINGS_SECTIONS = ("crm_config", "rsc_defaults", "op_defaults")
@@ -235,8 +233,6 @@ def with_unique_ids(configuration: Element) -> Element:
     return copy
 
 
-# Splits the difference between two configurations into edits that can be made one by one.
-
 Parts = tuple[ObjectPart, ...]
 """The parts that make up one edit."""
 
@@ -309,8 +305,6 @@ def _linking_resources(
         ) & replaced
     return set()
 
-
-# The description of an edit, and its place in the text.
 
 _SECTION_TITLES = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
 _NVSET_TITLES = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
