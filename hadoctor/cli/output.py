@@ -173,7 +173,8 @@ def write_outputs(
         skipped.path for skipped in report.unread
     ]
     # `uncounted` is a separate report on the files whose findings do not affect the exit code.
-    read_paths += (entry.path for entry in (report.uncounted.inputs if report.uncounted else ()))
+    if report.uncounted:
+        read_paths += (entry.path for entry in report.uncounted.inputs)
 
     def render(format_name: str, stream: TextIO) -> None:
         write_report(result, options._replace(format=format_name, color="never"), stream, plan)

@@ -496,7 +496,9 @@ def _damage_notes(subjects: Iterable[Subject]) -> Iterator[PredictionNote]:
     """Yields a note for each place at which a shell would read a script differently from hadoctor, which
     tolerates damage such as CRLF line ends."""
     for file in (subject.facts.get(PacemakerFile) for subject in subjects):
-        for finding in file.shell_syntax_findings if isinstance(file, PacemakerFile) else ():
+        if not isinstance(file, PacemakerFile):
+            continue
+        for finding in file.shell_syntax_findings:
             # Only the first ten places are listed, as a fault such as CRLF would be reported for every line.
             for at in (finding.at, *(note.at for note in finding.notes[:9])):
                 yield PredictionNote(finding.message, at)

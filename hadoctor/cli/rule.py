@@ -125,8 +125,10 @@ def site_rules(settings: str | None) -> list[Rule]:
     except ConfigError as error:
         say(str(error))
         return []
+    if not config.rules:
+        return []
     rules = []
-    for loaded in load_site_rules(config) if config.rules else ():
+    for loaded in load_site_rules(config):
         # An `Input` stands for a file of rules that could not be loaded.
         if isinstance(loaded, Input):
             say(f"{loaded.path}: {loaded.error}")

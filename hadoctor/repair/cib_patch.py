@@ -70,7 +70,8 @@ def patch_diff(run: Run) -> list[str]:
 def _written_elements(patch: Argv) -> Iterator[ET.Element]:
     for change in changes_of(patch):
         result = change if change.get("operation") == "create" else change.find("change-result")
-        yield from () if result is None else result
+        if result is not None:
+            yield from result
 
 
 def _section(cib: bytes, name: str) -> ET.Element:

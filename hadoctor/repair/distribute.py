@@ -161,8 +161,9 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
     known = {host.name: host.facts.get(Interfaces) for host in hosts}
     for node in conf.nodes:
         interfaces = known.get(node.label)
-        for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
-            assert isinstance(interfaces, Interfaces)
+        if not isinstance(interfaces, Interfaces):
+            continue
+        for entry in node.addresses.values():
             ip = parse(entry.text)
             # The file is wrong only if the host has another address in that network, not if it has none.
             if (

@@ -134,7 +134,9 @@ def _resource_objections(cluster: ClusterState) -> Iterator[str]:
 
 
 def fencing_objections(history: FenceHistory | Unknown) -> Iterator[str]:
-    for event in () if isinstance(history, Unknown) else history.events:
+    if isinstance(history, Unknown):
+        return
+    for event in history.events:
         if event.status == "pending":
             yield f"fencing of '{event.target}' is in progress"
 

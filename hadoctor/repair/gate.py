@@ -125,8 +125,9 @@ class Gate:
         prediction = self.tasks(tasks, undoing)
         refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())  # an undo may cut a link
         dangers = (*state_objections(tasks, self._access, self.status), *_harm(prediction, refused))
+        default_lines = (NOTHING_MOVES,) if self.status.running(PACEMAKER) else ()
         return prediction._replace(
-            lines=prediction.lines or (NOTHING_MOVES,) * bool(self.status.running(PACEMAKER)),
+            lines=prediction.lines or default_lines,
             objections=tuple(dict.fromkeys((*prediction.objections, *dangers))),
         )
 
@@ -203,7 +204,7 @@ class Gate:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
         prediction = self._simulate(follow, _MEMBER_LOSS)
         if blocked and prediction.objections:
-            fencing_note = ", and a node would be fenced" * self._has_fencing()
+            fencing_note = ", and a node would be fenced" if self._has_fencing() else ""
             why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"
             return prediction._replace(objections=(why,))
         return prediction
@@ -360,10 +361,11 @@ def stop_objections(
 ) -> Iterator[str]:
     """Yields objections to a stop. `maintenance` says whether maintenance mode will be on by then."""
     nodes, units = action.nodes, action.units
-    for unit in (DEVICE, PACEMAKER) if COROSYNC in units else ():
-        for name in status.running(unit):
-            if name in nodes and unit not in units:
-                yield f"{unit} runs on {name}, and would not be stopped before corosync"
+    if COROSYNC in units:
+        for unit in (DEVICE, PACEMAKER):
+            for name in status.running(unit):
+                if name in nodes and unit not in units:
+                    yield f"{unit} runs on {name}, and would not be stopped before corosync"
     answer = status.pacemaker(nodes)
     cluster = answer[1].cluster if answer else ClusterState("")
     for name in nodes:
@@ -423,7 +425,8 @@ def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> I
         yield f"{node}: {settings.why}"
         return
     key = settings.keys.get("totem.keyfile", AUTHKEY)
-    for path in (CONF, *[key] * settings.encrypts):
+    paths = (CONF, key) if settings.encrypts else (CONF,)
+    for path in paths:
         versions = {file_version(access.world(name), path) for name in members}
         if len(versions) > 1 or None in versions:
             yield f"{path} is not the same on {listed(members)}"

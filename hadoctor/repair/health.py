@@ -204,7 +204,7 @@ def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:
     texts = {loss.text: loss for loss in all_losses}
     down = [loss.subject for loss in texts.values() if loss.kind is LossKind.OUTAGE]
     others = [text for text, loss in texts.items() if loss.kind is not LossKind.OUTAGE]
-    return [f"OUTAGE of {listed(down, len(down))}"] * bool(down) + others
+    return [f"OUTAGE of {listed(down, len(down))}", *others] if down else others
 
 
 def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
@@ -220,9 +220,9 @@ def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     nodes: dict[str, set[str]] = {}
     permanent = {node.name: node.attributes for node in state.pacemaker.nodes}
     for primitive in state.pacemaker.primitives:
-        for node in (
-            state.cluster.online_names if primitive.clone and primitive.clone.promotable else ()
-        ):
+        if not (primitive.clone and primitive.clone.promotable):
+            continue
+        for node in state.cluster.online_names:
             name = score_attribute(primitive.id)
             stored = permanent[node].get(name) if node in permanent else None
             score = status.attributes(state.cib, node).get(name, setting_text(stored) or VETO)
@@ -271,7 +271,7 @@ class Baseline:
             lost = losses(self._health, read_health(self._access, polled))
             worse[:] = [loss for loss in lost if not accepted.covers(loss)]
             busy = polled.in_transition
-            reacting = "the cluster is busy" * (busy and bool(accepted.disruption))
+            reacting = "the cluster is busy" if busy and accepted.disruption else ""
             return next((loss.text for loss in worse if loss.kind not in _PERMANENT), reacting)
 
         def progressing() -> bool:
@@ -301,7 +301,9 @@ def why_unresolved(
 
     def obstacle() -> str:
         why = _remaining_problem(cures, before, _with_future_findings(diagnose(), prepared))
-        return why or _REACTING * (reacting() and time.monotonic() < deadline)
+        if why:
+            return why
+        return _REACTING if reacting() and time.monotonic() < deadline else ""
 
     why = wait(obstacle, limit, notify, times=2)
     return "" if why == _REACTING else why

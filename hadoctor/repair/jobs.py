@@ -170,7 +170,10 @@ def repair_plan(
     for name, plan in plans.items():
         for repair in plan.repairs:
             job = _node_job(name, repair, plan, gate)
-            repairs.append(job) if isinstance(job, Job) else manual[name].append(job)
+            if isinstance(job, Job):
+                repairs.append(job)
+            else:
+                manual[name].append(job)
     waiting = any(job.is_prerequisite for job in (*copies, *repairs))
     shared: list[Job] = []
     for procedure in joint:
@@ -191,7 +194,8 @@ def repair_plan(
                 job = _node_job(name, procedure.repair, plan, gate)
             elif procedure.urgency is not Urgency.LATER:
                 job = _cluster_job(procedure, facts, judge)
-            by_urgency[procedure.urgency] += [job] if isinstance(job, Job) else []
+            if isinstance(job, Job):
+                by_urgency[procedure.urgency].append(job)
             manual[name].append(procedure if isinstance(job, Job) else job)
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}
@@ -264,7 +268,9 @@ def _with_standby(rollout: Rollout) -> Rollout | None:
 
 def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
     for action in flatten(rollout.actions):
-        for node in action.nodes if isinstance(action, (Start, WhileStopped)) else ():
+        if not isinstance(action, (Start, WhileStopped)):
+            continue
+        for node in action.nodes:
             if node in facts and (stop := intent_of_stop(facts[node])):
                 yield f"on {node}, {stop}"
 

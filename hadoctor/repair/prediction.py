@@ -120,7 +120,9 @@ class QuorumModel:
     def stop(self, names: Collection[str], units: Collection[str]) -> Iterator[str]:
         staying = [name for name in self._status.running(COROSYNC) if name not in names]
         if COROSYNC not in units:
-            for name, votes in self._votes.items() if DEVICE in units else ():
+            if DEVICE not in units:
+                return
+            for name, votes in self._votes.items():
                 if self.nodes[name].quorate and self._total(self.partitions[name]) < votes.needed:
                     yield f"without the quorum device, {name} would lose quorum"
             return

@@ -98,8 +98,9 @@ def cluster_procedures(
 
 def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> Iterator[ManualStep]:
     groups = _group_nodes(transfers, hosts) if transfers else None
-    for name in dict.fromkeys(transfer.node for transfer in transfers) if groups else ():
-        assert groups is not None
+    if groups is None:
+        return
+    for name in dict.fromkeys(transfer.node for transfer in transfers):
         text, action = _step_by_hand(groups, name)
         writer = ShellWriter(groups.cluster._replace(local=name, all_are_members=False))
         yield ManualStep(name, text, joined(" && ", writer.commands([action] if action else [])))
@@ -118,7 +119,7 @@ def _step_by_hand(groups: _NodeGroups, name: str) -> tuple[str, Action | None]:
         return text, Reload(name)
     if name in groups.members and groups.full_stop:
         return "corosync must be stopped on all nodes at once to use the new file.", None
-    risk = ", and the other nodes must have quorum without it" * (name in groups.members)
+    risk = ", and the other nodes must have quorum without it" if name in groups.members else ""
     text = f"corosync must be restarted there. Services on this node move or stop{risk}:"
     return text, WhileStopped((name,), units)
 
@@ -203,7 +204,7 @@ def _plan_activation(
         name for name in groups.down if name in copied or (together and asked(_DOWN_CODES, name))
     )
     if restart:
-        nodes = tuple(sorted((*restart, *start * bool(together))))
+        nodes = tuple(sorted((*restart, *start) if together else restart))
         outside = [Require(Need.OUTSIDE, restart)] if restart != cluster.nodes else []
         title = f"restart the cluster on {listed(nodes)}"
         if groups.samples.issuperset(nodes):

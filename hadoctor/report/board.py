@@ -239,10 +239,11 @@ def body(
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
     """Yields lines for failed rules and unreadable inputs, and with `verbose` for info findings and skipped
     checks."""
-    for reported in report.findings if verbose else ():
-        if reported.severity is Severity.INFO:
-            yield from finding_lines(reported, columns)
-            yield []
+    if verbose:
+        for reported in report.findings:
+            if reported.severity is Severity.INFO:
+                yield from finding_lines(reported, columns)
+                yield []
     for broken in report.broken:
         yield [HANG, ("error", f"{broken.code} {broken.name} failed: {printable(broken.error)}")]
         yield [("dim", "this is a bug in hadoctor; please report it")]

@@ -141,9 +141,8 @@ def summary(diagnosis: Diagnosis) -> Lines:
         word, text = cause.reported.severity.word, printable(cause.reported.finding.message)
         yield [HANG, (word, word), ("code", f" {cause.reported.code} "), ("plain", text)]
     yield from _unreachable_lines(diagnosis)
-    more = f"{len(causes) - MAX_SUMMARY_CAUSES} more problems, and " * (
-        len(causes) > MAX_SUMMARY_CAUSES
-    )
+    unlisted = len(causes) - MAX_SUMMARY_CAUSES
+    more = f"{unlisted} more problems, and " if unlisted > 0 else ""
     yield [("dim", f"-v shows {more}the whole diagnosis")]
     yield []
 
@@ -200,9 +199,10 @@ def _layer_summary(names: Sequence[str], rows: Mapping[str, Sequence[Piece]]) ->
             if layer not in unchecked and (sign != fine or not has_findings)
         }
         if shown:
-            unreachable = [("plain", "  "), UNREACHABLE, ("plain", " unreachable")]
             label = printable(_format_nodes(subset, names)) if len(nodes) > 1 else ""
-            lines[label] = status_line(shown) + unreachable * (UNREACHABLE in column)
+            lines[label] = status_line(shown)
+            if UNREACHABLE in column:
+                lines[label] += [("plain", "  "), UNREACHABLE, ("plain", " unreachable")]
     widest = max(map(width, lines), default=0)
     for label, line in lines.items():
         yield [("path", f"  {label}{' ' * (widest - width(label))}" if label else ""), *line]
@@ -439,10 +439,8 @@ def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
     zone = used_origins(diagnosis)[0].zone
     bundles: dict[str, list[BundleOrigin]] = {}
     for origin in diagnosis.snapshots.origins:
-        label, tool = (
-            "from" if origin.used else "not used:",
-            "cleaned " * origin.is_obfuscated + origin.tool,
-        )
+        label = "from" if origin.used else "not used:"
+        tool = f"cleaned {origin.tool}" if origin.is_obfuscated else origin.tool
         if not (origin.used and detail.short):
             bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, origins in bundles.items():

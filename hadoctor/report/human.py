@@ -99,7 +99,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         from hadoctor.report.causes import Detail, full_cause_lines
 
         yield from full_cause_lines(causes, options.columns, Detail(verbose=options.verbose))
-        yield from [[("plain", "other findings:")]] if shown else ()
+        if shown:
+            yield [("plain", "other findings:")]
     fixable = fixable_files(report)
     # Repeats in other files are merged only after a search of a folder; `tuple` merges nothing.
     merge = merge_across_files if report.searched and not options.full else tuple
@@ -425,7 +426,9 @@ def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[
             yield from ([("plain", "  "), *line] for line in (first, *more))
     if upgrade.needs_stop:
         yield [HANG, ("warning", _FULL_STOP_NOTE)]
-    limits = (*upgrade.missing, *upgrade.unchecked, *["rules that were not selected"] * selected)
+    limits = [*upgrade.missing, *upgrade.unchecked]
+    if selected:
+        limits.append("rules that were not selected")
     for limit in limits:
         yield [("plain", "not checked: "), HANG, ("plain", printable(limit))]
     good = upgrade.ready and not upgrade.other_errors

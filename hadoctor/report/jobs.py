@@ -88,9 +88,8 @@ def nothing_planned(planned: RepairPlan) -> str:
 
 def _rollout(job: Job, work: Rollout) -> Lines:
     codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
-    yield _jobs_line(
-        "dim", f"for {codes}; " * bool(codes) + repairs.describe_disruption(job.disruption)
-    )
+    disruption = repairs.describe_disruption(job.disruption)
+    yield _jobs_line("dim", f"for {codes}; {disruption}" if codes else disruption)
     yield from repairs.rollout_document(work)
     if job.preview:
         yield _jobs_line("note", PREDICTION_HEADING)

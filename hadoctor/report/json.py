@@ -369,6 +369,7 @@ def hint_object(hint: Hint) -> dict[str, Any]:
 def finding_object(reported: Reported) -> dict[str, Any]:
     finding = reported.finding
     fix, rule = finding.fix, rule_of(reported.code)
+    edits = fix.edits if fix and not reveals_secret(fix) else ()
     return {
         "code": reported.code,
         **({"group": reported.group} if reported.group else {}),
@@ -395,7 +396,7 @@ def finding_object(reported: Reported) -> dict[str, Any]:
                     **_location_fields(edit.span),
                     "text": decode_for_display(edit.text.encode("latin-1")),
                 }
-                for edit in (() if reveals_secret(fix) else fix.edits)
+                for edit in edits
             ],
         },
     }

@@ -133,7 +133,7 @@ def _text(report: Report, status: PluginState) -> str:
     text = f"{counts}: " + "; ".join(filter(None, (report.account.headline, str(named))))
     # The finding about an orderly stop gives its age itself.
     incident = report.causes[0].incident if first and named is first[0] else None
-    told = {(node, "stopped") for node in (incident.absent if incident else ())}
+    told = {(node, "stopped") for node in incident.absent} if incident else set()
     untold = tuple(item for item in report.planned if (item.node, item.state) not in told)
     planned = "; ".join(planned_clauses(untold))
     # A long finding must not push the planned work out of the line.

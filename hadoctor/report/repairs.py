@@ -337,7 +337,8 @@ def _rollout_text(
         return f"run on {place}: {command_line(action.do)}"
     if isinstance(action, Start):
         return f"start {_join_names(action.units)} on {place}"
-    return f"restart {_join_names(action.units)} on {place}" + " at once" * (len(action.nodes) > 1)
+    at_once = " at once" if len(action.nodes) > 1 else ""
+    return f"restart {_join_names(action.units)} on {place}{at_once}"
 
 
 def _describe_install(file: Install, place: str) -> Part:

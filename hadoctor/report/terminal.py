@@ -192,8 +192,9 @@ def _wrap_line(line: list[Piece], columns: int, hadoctor_command: str) -> Iterat
     has_text = in_command = False
     for (start, end), continues in _unbreakable_parts(text, columns - margin, hadoctor_command):
         length = width(text[start:end])
-        if has_text and used + 1 + length + continues * len(LINE_CONTINUATION) > columns:
-            yield [*row, ("plain", LINE_CONTINUATION * in_command)]
+        reserved = len(LINE_CONTINUATION) if continues else 0
+        if has_text and used + 1 + length + reserved > columns:
+            yield [*row, ("plain", LINE_CONTINUATION if in_command else "")]
             row, used, has_text = [("plain", " " * margin)], margin, False
         if has_text:
             row.append(("plain", " "))

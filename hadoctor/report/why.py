@@ -47,9 +47,11 @@ def lines(answer: WhyAnswer) -> Iterator[Line]:
         yield _line(0, answer.text, style if answer.well or not answer.topics else "plain")
     for number, explained_claim in enumerate(answer.topics):
         # An empty line separates the claim from whatever was written before it.
-        yield from [[]] * bool(number or not repeats_claim)
+        if number or not repeats_claim:
+            yield []
         yield from _claim_lines(explained_claim, "code" if answer.well else style, answer.scheduler)
-    yield from [[]] * bool(answer.notes)
+    if answer.notes:
+        yield []
     yield from (_line(0, note) for note in answer.notes)
 
 
@@ -59,7 +61,8 @@ def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
     from hadoctor.report.history import full_incident, short_incident, words
 
     history, incident, _ = past
-    yield from [[]] * (not in_full)
+    if not in_full:
+        yield []
     if incident is None and not history.last:
         # Saved facts have a few events, but do not cover any period.
         yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
@@ -122,7 +125,8 @@ def _remedy_lines(explanation: GoalExplanation, scheduler: str) -> Iterator[Line
         title = (
             f"or{together}:" if number else f"to change that{together} (checked with {scheduler}):"
         )
-        yield from [[]] * (not number)
+        if not number:
+            yield []
         yield _line(0, title, "note")
         for step in remedy.steps:
             yield _line(2, step.text)

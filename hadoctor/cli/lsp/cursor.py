@@ -420,9 +420,11 @@ def _pcs_words_before(source: Source, offset: int) -> list[str]:
     word at the offset, and may be empty. Outside a pcs command, the result is one empty word."""
     typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _MAX_PCS_COMMAND_LENGTH) : offset])
     command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
+    if not command:
+        return [""]
     # Splitting up to the cursor would lose an empty last word, and fail within quotes. So a dummy letter x
     # is appended, with each possible closing quote, and removed from the result.
-    for ending in ("x", 'x"', "x'") if command else ():
+    for ending in ("x", 'x"', "x'"):
         with suppress(ValueError):
             *words, last = shlex.split(command[-1] + ending)
             # The pcs command has ended before the cursor, at a comment, `&`, `|`, `;` or a backtick.
@@ -535,7 +537,7 @@ def cib_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
                 text, word_at(text, offset, "+"), path, match[1], release
             )
     form = _schema_form(path, release)
-    unset = (name for name in (form.attributes if form else ()) if not tag.get(name))
+    unset = [name for name in form.attributes if not tag.get(name)] if form else []
     page = Vocabulary(release, _CIB_PLACES.get(tag.name)).page(slot.word)
     return slot.with_choices(
         (Completion(name, CompletionKind.OPTION, separator="=") for name in unset), page

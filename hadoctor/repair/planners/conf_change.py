@@ -82,9 +82,11 @@ def conf_test(path: str, corosync: Target) -> Argv:
 def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Part]:
     """Yields the parts of a procedure that changes the file while all nodes are members."""
     if cluster.proxmox:
-        yield from script(cluster, *change.preparations).lines if change.preparations else ()
+        if change.preparations:
+            yield from script(cluster, *change.preparations).lines
         yield from diff_lines(PROXMOX_CONF, TextEdit(change.before, change.after))
-        yield from _proxmox_lines(cluster, change) if change.before != change.after else ()
+        if change.before != change.after:
+            yield from _proxmox_lines(cluster, change)
         if change.required_action >= Requires.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
@@ -219,7 +221,9 @@ def _running_variants(
 ) -> Iterator[bytes]:
     """Yields the file with the running value of a key, for each differing key on a `wrong` line."""
     model = parse_conf(data, targets)
-    for change in differences(model, running) if model else ():
+    if not model:
+        return
+    for change in differences(model, running):
         pair = change.entry.pair if change.entry else None
         if pair is None or not change.running or not _PLAIN_VALUE.fullmatch(change.running):
             continue
@@ -246,10 +250,11 @@ def _reduce_differences(
             new = compare(after)
             if new is not None and _improves(old, new, reported) and after != data:
                 steps.append((len(new), after))
-        for after in candidates(data) if old else ():
-            new = compare(after)
-            if old and new is not None and new < old:
-                steps.append((len(new), after))
+        if old:
+            for after in candidates(data):
+                new = compare(after)
+                if new is not None and new < old:
+                    steps.append((len(new), after))
         for _, after in sorted(steps):
             result = check(after)
             if not new_errors(report, result):

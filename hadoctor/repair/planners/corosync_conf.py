@@ -329,8 +329,9 @@ def _certificate_lines(
     """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
     before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.data))
     tls = "quorum.device.net.tls"
-    if cluster.has_quorum_device and not stack.device_certified and before and new:
-        yield from certificate_lines(new, cluster) if new.text(tls) != before.text(tls) else ()
+    lacks_certificates = cluster.has_quorum_device and not stack.device_certified
+    if lacks_certificates and before and new and new.text(tls) != before.text(tls):
+        yield from certificate_lines(new, cluster)
 
 
 def _needs_key(before: Corosync, new: Corosync) -> bool:

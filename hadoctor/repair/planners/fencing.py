@@ -279,7 +279,8 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             else f"{_MODULES_FILE} exists but does not load it",
             *(
                 [sh("$ {} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied)]
-                * bool(softdog.denied)
+                if softdog.denied
+                else []
             ),
             *([] if softdog.at_boot else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]),
             "$ systemctl restart systemd-modules-load",
@@ -606,4 +607,6 @@ def _set_value(sbd: Sbd, name: str, seconds: int) -> bytes:
     data, setting = sbd.source.data, sbd.get(name)
     if setting is not None:
         return data[: setting.at.start] + str(seconds).encode() + data[setting.at.end :]
-    return data + b"\n" * (data[-1:] not in b"\n") + f"{name}={seconds}\n".encode()
+    if data and not data.endswith(b"\n"):
+        data += b"\n"
+    return data + f"{name}={seconds}\n".encode()

@@ -342,11 +342,15 @@ def _add_nft(text: str, rules: list[AcceptRule], world: World, path: str) -> str
 
 def _with_includes(text: str, world: World, depth: int) -> Iterator[str]:
     yield text
-    for pattern in managers.included_files(text) if depth else ():
+    if not depth:
+        return
+    for pattern in managers.included_files(text):
         if pattern.startswith("/"):
             folder, wanted = os.path.split(pattern)
             names = world.names(folder)
-            for name in () if isinstance(names, Unknown) else names:
+            if isinstance(names, Unknown):
+                continue
+            for name in names:
                 data = world.read(f"{folder}/{name}") if fnmatch(name, wanted) else None
                 if isinstance(data, bytes):
                     yield from _with_includes(data.decode("latin-1"), world, depth - 1)

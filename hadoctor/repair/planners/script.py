@@ -99,7 +99,8 @@ def _all_lines(writer: ShellWriter, actions: Sequence[Action]) -> Iterator[str]:
     required = [action for action in actions if isinstance(action, Require)]
     variable = [SET_PATH] if any(install.path == CONF for install in installs) else []
     for file in files:
-        yield from diff_lines(file.path, file.content) if isinstance(file.content, TextEdit) else ()
+        if isinstance(file.content, TextEdit):
+            yield from diff_lines(file.path, file.content)
     if writer.by_pcsd:
         yield "pcsd must run on all nodes, and know them (pcs host auth)."
     if files:
@@ -149,8 +150,9 @@ def _announcement(cluster: ClusterContext, steps: list[Action]) -> Iterator[str]
     elif stops[1:]:
         yield "Restart one node after the other:"
     elif any(isinstance(step, Install) and not step.only_compares for step in steps):
-        tail = " and reload it" * (Reload in kinds) + " and start the cluster" * (Start in kinds)
-        yield f"Install it{tail}:"
+        reload = " and reload it" if Reload in kinds else ""
+        start = " and start the cluster" if Start in kinds else ""
+        yield f"Install it{reload}{start}:"
 
 
 def activate(cluster: ClusterContext, needs: Requires, *changes: Action) -> tuple[Action, ...]:
@@ -317,7 +319,9 @@ class ShellWriter(NamedTuple):
             yield sh("corosync-cfgtool -R")
         elif isinstance(action, Start) and self.by_pcsd and _is_remote(action, self.cluster.local):
             # pcs gives up after a minute, which SBD_DELAY_START can exceed.
-            timeout = [f"--request-timeout={_TIMEOUT}"] * self.cluster.needs_running_corosync
+            timeout = (
+                [f"--request-timeout={_TIMEOUT}"] if self.cluster.needs_running_corosync else []
+            )
             yield sh("pcs cluster start {}", [*action.nodes, *timeout])
         elif isinstance(action, Start):
             yield self._on(action.nodes, sh("systemctl start -- {}", action.units))
@@ -349,7 +353,8 @@ class ShellWriter(NamedTuple):
         if isinstance(action, OnStandby):
             name = self.cluster.uname(action.node) or "NODE"
             begin, end = shell.standby(name), [shell.online(name)]
-            yield from self._wait_for_replica(name) if self.cluster.primaries else ()
+            if self.cluster.primaries:
+                yield from self._wait_for_replica(name)
         else:
             begin = shell.set_property("maintenance-mode", "true")
             end = (

@@ -74,11 +74,12 @@ class ClusterContext(NamedTuple):
     @property
     def units(self) -> tuple[str, ...]:
         """Returns the units to start. corosync-qdevice stops with corosync, and nothing else starts it."""
-        return (
-            "corosync",
-            *["corosync-qdevice"] * self.has_quorum_device,
-            *["pacemaker"] * self.pacemaker,
-        )
+        units = ["corosync"]
+        if self.has_quorum_device:
+            units.append("corosync-qdevice")
+        if self.pacemaker:
+            units.append("pacemaker")
+        return tuple(units)
 
     @property
     def start(self) -> Command:

@@ -60,9 +60,13 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
 def also_units(world: World, *units: str) -> Iterator[str]:
     """Yields the units that systemctl disables together with these, from Also= in their files."""
     shown = show_units(world, units, ("FragmentPath",))
-    for fields in () if isinstance(shown, Unknown) else shown.values():
+    if isinstance(shown, Unknown):
+        return
+    for fields in shown.values():
         data = world.read(fields.get("FragmentPath", ""))
-        for line in () if isinstance(data, Unknown) else _ALSO.findall(data.decode("latin-1")):
+        if isinstance(data, Unknown):
+            continue
+        for line in _ALSO.findall(data.decode("latin-1")):
             yield from (unit for unit in line.split() if unit not in units)
 
 

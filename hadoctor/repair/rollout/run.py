@@ -96,8 +96,10 @@ def run_rollout(
 
 def resume(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
     """Continues in the direction in which the run was going."""
-    if why := _why_blocked(run, sessions) or f"it is {run.state.value}" * (not run.is_unfinished):
+    if why := _why_blocked(run, sessions):
         return RunOutcome(run.identity, RunState.REFUSED, why)
+    if not run.is_unfinished:
+        return RunOutcome(run.identity, RunState.REFUSED, f"it is {run.state.value}")
     runner = TaskRunner(run, sessions, accepted, notify)
     return (
         _roll_back(runner, run.why)
@@ -333,7 +335,7 @@ class TaskRunner:
             steps.install_file(*arguments)
 
     def _pass_gate(self, task: Task, *, patient: bool = False) -> Prediction:
-        undoing = self.run.identity * self.is_undoing  # the ID for an undo, else empty
+        undoing = self.run.identity if self.is_undoing else ""
         return self.monitor.pass_gate(lambda judge: judge.tasks([task], undoing), patient=patient)
 
     def _run_simple(self, task: Task) -> None:

@@ -98,7 +98,7 @@ class RunMonitor:
             # Lost links are allowed: a link that an undo takes down was down before the repair too.
             losses = (loss for loss in prediction.losses if loss.kind is not LossKind.LINK)
             texts = sorted(loss.text for loss in losses if not self.accepted.covers(loss))
-            unplanned = [f"the next step would cause: {'; '.join(texts)}"] * bool(texts)
+            unplanned = [f"the next step would cause: {'; '.join(texts)}"] if texts else []
             return next(iter((*prediction.objections, *unplanned)), "")
 
         def predict_again() -> str:

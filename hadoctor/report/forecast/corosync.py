@@ -9,7 +9,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
 from hadoctor.phrase import listed
 from hadoctor.report.forecast import code_span, table
-from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.scheduler.plan.corosync import (
     CorosyncAction,
     CorosyncNote,
@@ -103,7 +103,8 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
     for number, step in enumerate(plan.steps, 1):
         yield f"{number}. {_format_step(step, code_span)}{_format_votes(step)}"
-    yield from [""] * bool(plan.steps)
+    if plan.steps:
+        yield ""
     for note in plan.notes:
         yield from (f"Note: {_format_note(note, code_span)}", "")
 
@@ -180,15 +181,12 @@ def _describe_edit(edit: CorosyncChange, quote: Quote) -> str:
 
 
 def _reasons(edit: CorosyncChange) -> list[str]:
-    return [
-        why
-        for why in (
-            edit.why,
-            RELOAD_FAILS * edit.fails_reload,
-            MAYBE_SAME_ADDRESS * edit.involves_host_name,
-        )
-        if why
-    ]
+    reasons = [edit.why] if edit.why else []
+    if edit.fails_reload:
+        reasons.append(RELOAD_FAILS)
+    if edit.involves_host_name:
+        reasons.append(MAYBE_SAME_ADDRESS)
+    return reasons
 
 
 def _format_step(step: CorosyncStep, quote: Quote) -> str:
@@ -208,8 +206,8 @@ def _format_votes(step: CorosyncStep) -> str:
         return ""
     votes, needed, holds = step.quorum
     state = "No quorum" if not holds else "Quorum holds"
-    tie = " through the tie breaker" * (holds and votes < needed)
-    return f" {state}{tie}: {votes} vote{'s' * (votes != 1)}, {needed} needed."
+    tie = " through the tie breaker" if holds and votes < needed else ""
+    return f" {state}{tie}: {plural(votes, 'vote')}, {needed} needed."
 
 
 def _summary(plan: CorosyncPlan, quote: Quote) -> Iterator[str]:

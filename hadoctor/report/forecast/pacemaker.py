@@ -168,7 +168,8 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
     limit = _NO_LIMIT if verbose else MAX_SHOWN
     yield [HANG, _headline(prediction)]
     for number, (style, label, note) in enumerate(_notes(prediction)):
-        yield from [] if number else [[]]
+        if not number:
+            yield []
         at = f"{format_location(note.at)}  " if note.at else ""
         yield [
             ("path", printable(at)),
@@ -218,7 +219,7 @@ def _harmless_heading(prediction: PacemakerPrediction) -> str:
 
     If other edits cause actions, it says "no further action", as an edit may only be harmless because of
     them: a new password would restart a resource, but adds nothing if that resource moves anyway."""
-    return f"these edits cause no {'further ' * bool(prediction.actions)}action"
+    return f"these edits cause no {'further ' if prediction.actions else ''}action"
 
 
 def _edit_line(edit: ConfigurationEdit, indent: str = "") -> list[Piece]:
@@ -281,7 +282,8 @@ def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
         *(text for _, text in _loss_lines(prediction, MAX_SHOWN)),
         *_assumption_lines(prediction),
     )
-    yield from ("", "Notes:", "") if notes else ()
+    if notes:
+        yield from ("", "Notes:", "")
     yield from (f"* {code_span(text.strip())}" for text in notes)
 
 

@@ -175,13 +175,15 @@ def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
         HANG,
         (style, printable(f"{words.incident_count(history)} in {words.describe_logs(history)}")),
     ]
-    for node, origins in report.origins.items() if verbose else ():
-        yield [("dim", printable(f"{node}: ")), HANG, ("dim", printable(", ".join(origins)))]
+    if verbose:
+        for node, origins in report.origins.items():
+            yield [("dim", printable(f"{node}: ")), HANG, ("dim", printable(", ".join(origins)))]
     yield [HANG, ("dim", printable(words.describe_clock(history)))]
     for skew in history.skews:
         yield [HANG, ("warning", printable(words.describe_skew(skew)))]
-        for line in skew.lines if verbose else ():
-            yield from _quote_line(line, "  ")
+        if verbose:
+            for line in skew.lines:
+                yield from _quote_line(line, "  ")
     yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
     if history.leads:
         yield []
@@ -264,8 +266,9 @@ def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
             HANG,
             ("path" if step.decisive else "plain", printable(step.text)),
         ]
-        for line in step.lines if verbose else ():
-            yield from _quote_line(line, " " * 12)
+        if verbose:
+            for line in step.lines:
+                yield from _quote_line(line, " " * 12)
 
 
 def _quote_line(line: Line, margin: str) -> Lines:

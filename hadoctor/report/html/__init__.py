@@ -148,7 +148,8 @@ def _severity_by_resource(report: Report, cluster: DrawnCluster) -> dict[str, Se
 def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
     yield from (f"{item.path}: not checked: {item.error}" for item in report.unreadable)
     yield from unchecked_by_node(report.unseen)
-    yield from caveats(diagnosis) if diagnosis else ()
+    if diagnosis:
+        yield from caveats(diagnosis)
     for broken in report.broken:
         yield f"{broken.code} failed on {broken.input}, which is a bug in hadoctor: {broken.error}"
 

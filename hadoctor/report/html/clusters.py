@@ -128,9 +128,10 @@ def clusters_of(subjects: Sequence[Subject]) -> Iterator[DrawnCluster]:
 def _group_peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
     """Yields the nodes grouped by cluster. A node that belongs to no cluster forms a group of its own."""
     ungrouped = {node.saved_facts_path: node for node in nodes}
-    for peers in group_peers(nodes).clusters if len(nodes) > 1 else ():
-        files = (member.file for member in (*peers.members, *peers.unconfigured))
-        yield [ungrouped.pop(file) for file in files if file in ungrouped]
+    if len(nodes) > 1:
+        for peers in group_peers(nodes).clusters:
+            files = (member.file for member in (*peers.members, *peers.unconfigured))
+            yield [ungrouped.pop(file) for file in files if file in ungrouped]
     yield from ([node] for node in ungrouped.values())
 
 
@@ -385,7 +386,9 @@ def _dependencies(pacemaker: Pacemaker) -> Iterator[RowDependency]:
             for later, earlier in product(resolve_name(second.name), resolve_name(first.name)):
                 yield RowDependency(later, earlier, *_describe_order(order, first, second))
     for colocation in pacemaker.colocations:
-        for dependent, primary in constraint_pairs(colocation) if colocation.score else ():
+        if not colocation.score:
+            continue
+        for dependent, primary in constraint_pairs(colocation):
             for follower, leader in product(
                 resolve_name(dependent.name), resolve_name(primary.name)
             ):

@@ -152,7 +152,8 @@ def _table_row(
         _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY_CELL
         for column in columns
     )
-    return tag("tr", head, *marks, class_="group" if row.heading else "inner" * row.is_nested)
+    row_class = "group" if row.heading else "inner" if row.is_nested else ""
+    return tag("tr", head, *marks, class_=row_class)
 
 
 def _mark(element: str, mark: Mark | None) -> Html:
@@ -241,7 +242,8 @@ def _quorum(votes: Votes) -> str:
         return "plus a quorum device"
     if votes.two_node_in_force:
         return "two_node: 1 is enough"
-    return f"quorum: {votes.quorum} of {votes.expected}" + ", tie breaker" * votes.tie_breaking
+    tie_breaker = ", tie breaker" if votes.tie_breaking else ""
+    return f"quorum: {votes.quorum} of {votes.expected}{tie_breaker}"
 
 
 def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
