@@ -1,13 +1,20 @@
-"""Facts: what is known about a node or an input. Each kind of fact is a type. Its value is either known, or
-`Unknown` with the reason. A kind with a static method `derived` is computed from other facts, once for all
-rules that need it.
+"""Facts: what is known about a node or an input. Each kind of fact is a type. Its value is either known,
+or `Unknown` with the reason. A kind with a static method `derived` is computed from other facts, once for
+all rules that need it.
 
-* `node` has the kinds that only a node can supply; `kinds` and `interfaces` have those that files supply.
-* `subject` is one input with its facts, and `groups` decides which inputs are checked together.
-* `peers` combines the nodes of one cluster, and `compared` declares how their facts are compared.
-* `reasons` says why resources are stopped, and `invariants` whether a cluster is healthy.
+* `node` has the kinds that only a node can supply. `input_facts`, `pacemaker_file`, `interfaces`,
+  `hosts_file` and `templates` have those that files supply.
+* `subject` is one input with its facts, and `subject_streams` filters the subjects of a run. `groups`
+  decides which are checked together, with `pairing` for a CIB and its corosync.conf.
+* `conf_fleet` combines all corosync.conf files of a run, and `peers` the nodes of one cluster. `compared`
+  declares how their facts are compared, and `unreachable` describes a node that gave none.
+* `reasons` has the scheduler's answers on stopped resources. `down_explainer` words them, `waits` finds
+  what a resource waits for, and `wanted_state` says where it should run.
+* `invariants` says whether a cluster is healthy, and `invariants_across_nodes` adds what only a comparison
+  shows.
 * `logs` reads logs.
-* `serialize` and `wire` convert facts and messages to JSON and back."""
+* `serialize` and `wire` convert facts and messages to JSON and back, with `stored_names` and
+  `stored_unknown`."""
 
 from __future__ import annotations
 

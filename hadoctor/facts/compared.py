@@ -85,7 +85,7 @@ def compared(
     """Returns a class decorator that declares how a record is compared.
 
     `title` names a record by the fields that identify it, as in "unit {name}". `other_fields` supplies the
-    nature of all fields that are not listed. In `fields`, a string is short for `Field(words=string)`."""
+    nature of all fields that are not listed. In `fields`, a string is short for `Field(string)`."""
 
     def declare(record: Record) -> Record:
         named = {

@@ -1,4 +1,4 @@
-"""Decides which inputs of a run are checked together, and pairs each CIB with its corosync.conf."""
+"""Decides which inputs of a run are checked together."""
 
 from __future__ import annotations
 
@@ -54,8 +54,7 @@ class Group(NamedTuple):
 def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
     """Yields the groups in the order in which they are checked, and an Input with an error for each file
     that duplicates another. `platform` is the name of a cloud platform, `auto` or `none`."""
-    # A document may show several example clusters, and inputs are paired only within one of them. For
-    # ordinary files, `example` is "".
+    # A document may show several example clusters, and inputs are paired only within one of them.
     by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
         if subject.is_whole_configuration:
@@ -186,8 +185,6 @@ def _peer_groups(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
         yield Group(PEERS, f"{len(members)} nodes", members, Facts({Peers: peers}))
 
 
-# Pairing: finds the corosync.conf and the CIB that belong to the same cluster.
-
 Pair = tuple[Subject | None, Subject | None]
 
 
@@ -202,14 +199,14 @@ class _PairCandidate(NamedTuple):
     """The names of its nodes, in lower case and without a domain."""
     corosync: Corosync | None = None
     """The parsed file, if it is a readable corosync.conf."""
-    common: bool = False
+    has_common_name: bool = False
     """Whether many clusters use this cluster name, so that an equal name proves nothing."""
 
     def names_differ(self, other: _PairCandidate) -> bool:
         return bool(self.name and other.name and self.name != other.name)
 
     def same_name(self, other: _PairCandidate) -> bool:
-        return bool(self.name) and self.name == other.name and not self.common
+        return bool(self.name) and self.name == other.name and not self.has_common_name
 
     def hosts_differ(self, other: _PairCandidate) -> bool:
         return bool(self.hosts and other.hosts) and self.hosts.isdisjoint(other.hosts)
@@ -276,7 +273,7 @@ def _cib_candidate(subject: Subject) -> _PairCandidate:
     hosts = _short_host_names(node.name for node in pacemaker.members)
     name = setting.value if setting else None
     return _PairCandidate(
-        subject, _folder_parts(subject), name, hosts, common=name in EXAMPLE_CLUSTER_NAMES
+        subject, _folder_parts(subject), name, hosts, has_common_name=name in EXAMPLE_CLUSTER_NAMES
     )
 
 

@@ -1,4 +1,4 @@
-"""The network interfaces of a host, and its hosts file."""
+"""Describes the network interfaces of a host, from the output of `ip -j addr`."""
 
 from __future__ import annotations
 
@@ -13,8 +13,6 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 from hadoctor.source import Source, Span
-
-# A host's network interfaces: the output of `ip -j addr`.
 
 _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 
@@ -128,7 +126,9 @@ class Interfaces:
 
     def broadcast_of(self, literal: Literal) -> HostAddress | None:
         """Returns the host's address whose network has `literal` as its broadcast address."""
-        for length in self._lengths[literal.family] if literal not in self._by_value else ():
+        if literal in self._by_value:
+            return None
+        for length in self._lengths[literal.family]:
             addresses = self._by_network.get(network(literal, length))
             if addresses and addresses[0].network.broadcast == literal:
                 return addresses[0]
@@ -262,9 +262,6 @@ def _bounded_int(value: object, maximum: int) -> int | None:
         return None
     return value
 
-
-# The hosts file (/etc/hosts), read as the C library reads it: words are separated by blanks, `#`
-# and NUL end a line, and lines that do not begin with an address in the usual notation are ignored.
 
 _LINE = rb"[^\n#\0]*"
 _WORD = rb"[^ \t\v\f\r]+"

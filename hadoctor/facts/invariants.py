@@ -174,25 +174,28 @@ class Health(NamedTuple):
                 )
 
 
-def _known(facts: Facts, kind: type[T]) -> T | None:
+def known_or_none(facts: Facts, kind: type[T]) -> T | None:
+    """Returns a fact, or None if it is unknown."""
     fact = facts.get(kind)
     return None if isinstance(fact, Unknown) else fact
 
 
-# Each check yields the breaches that the known facts show. It yields an `Unknown` if it cannot decide for a
-# reason other than a missing `ClusterPart` (`_observe` adds those), and a text if the invariant does not
-# apply.
-
-Results = Iterator[Breach | Unknown | str]
+CheckResults = Iterator[Breach | Unknown | str]
+"""What each check yields: the breaches that the known facts show; an `Unknown` if it cannot decide for a
+reason other than a missing `ClusterPart` (`_observe` adds those); a text if the invariant does not apply."""
 
 
-def _corosync_members(facts: Facts) -> Results:
-    stack, running, ring = _known(facts, Stack), _known(facts, RunningMap), _known(facts, Ring)
+def _corosync_members(facts: Facts) -> CheckResults:
+    stack, running, ring = (
+        known_or_none(facts, Stack),
+        known_or_none(facts, RunningMap),
+        known_or_none(facts, Ring),
+    )
     if stack and stack.configured and not stack.corosync:
         yield Breach("corosync is not running", sh("systemctl status corosync"), _STACK_DOWN)
     if ring and (ring.firewall_suspected or (running and ring.stuck(running))):
         yield Breach("corosync has no ring", sh("corosync-cmapctl -m stats"), Condition.NO_RING)
-    if membership := _known(facts, Membership):
+    if membership := known_or_none(facts, Membership):
         for peer in membership.absent:
             text = f"{peer.name} is not a member"
             yield Breach(text, membership.origin, _NODE_GONE, (node(peer.name),))
@@ -205,8 +208,8 @@ _NODE_GONE = Condition.NODE_ABSENT | Condition.NO_RING
 _NOT_JOINED = _NODE_GONE | Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condition.NO_QUORUM
 
 
-def _pacemaker_members(facts: Facts) -> Results:
-    stack, cluster = _known(facts, Stack), _known(facts, ClusterState)
+def _pacemaker_members(facts: Facts) -> CheckResults:
+    stack, cluster = known_or_none(facts, Stack), known_or_none(facts, ClusterState)
     if cluster is None:
         expected = stack and stack.configured and stack.corosync and stack.pacemaker_installed
         if stack and expected and not stack.pacemaker:
@@ -214,17 +217,15 @@ def _pacemaker_members(facts: Facts) -> Results:
         return
     if cluster.starting:
         return
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.dc and "dc" not in cluster.unshown:
         yield Breach("Pacemaker has no designated controller (DC)", CRM_MON, Condition.NO_DC)
         return
-    running, connections = _known(facts, RunningMap), _connections(facts)
+    running, connections = known_or_none(facts, RunningMap), _remote_connections(facts)
     ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
     wanted = {resource.id for resource in by_resource(cluster) if resource.should_run}
     for state in cluster.nodes:
         about = (node(state.name),)
-        # `changed` means that the cluster changed while the probes ran, so a node may just be joining or
-        # leaving.
+        # If the cluster changed while the probes ran, a node may just be joining or leaving.
         if state.is_steady_member or (cluster.changed and state.online):
             continue
         if state.type == "member":
@@ -233,10 +234,9 @@ def _pacemaker_members(facts: Facts) -> Results:
             if state.online or state.unclean or not ids or "0" in ids or state.id in ids:
                 words, severity = _describe_node(state.unclean, state.pending, state.online)
                 yield Breach(f"{state.name} {words}", CRM_MON, _NOT_JOINED, about, severity)
-        elif connections.get(state.name) in wanted and not _resources_off(cluster):
+        elif connections.get(state.name) in wanted and not _why_resources_off(cluster):
             connection = resources(connections[state.name])
             text = f"the remote node {state.name} is not connected"
-            # `at_work` means that Pacemaker is still starting or stopping resources.
             if cluster.at_work and not state.unclean:
                 yield gaps.IN_TRANSITION
             else:
@@ -250,10 +250,13 @@ def _describe_node(unclean: bool, pending: bool, online: bool) -> tuple[str, Sev
     return "has not joined Pacemaker yet" if pending else "is stopping Pacemaker", Severity.WARNING
 
 
-def _connections(facts: Facts) -> dict[str, str]:
+def _remote_connections(facts: Facts) -> dict[str, str]:
     """Returns the resource behind each remote node and guest node, by the name of the node."""
-    pacemaker, connections = _known(facts, Pacemaker), {}
-    for primitive in pacemaker.primitives if pacemaker else ():
+    pacemaker = known_or_none(facts, Pacemaker)
+    if not pacemaker:
+        return {}
+    connections = {}
+    for primitive in pacemaker.primitives:
         if primitive.agent and primitive.agent.name == "ocf:pacemaker:remote":
             connections[primitive.id] = primitive.id
         elif (guest := primitive.meta("remote-node")) and guest.value:
@@ -261,9 +264,9 @@ def _connections(facts: Facts) -> dict[str, str]:
     return connections
 
 
-def _quorum(facts: Facts) -> Results:
-    quorum, running = _known(facts, QuorumState), _known(facts, RunningMap)
-    quorate, membership = _known(facts, Quorate), _known(facts, Membership)
+def _quorum(facts: Facts) -> CheckResults:
+    quorum, running = known_or_none(facts, QuorumState), known_or_none(facts, RunningMap)
+    quorate, membership = known_or_none(facts, Quorate), known_or_none(facts, Membership)
     if quorate and not quorate.value:
         yield Breach("this node has no quorum", quorate.origin, Condition.NO_QUORUM)
     if quorum is None:
@@ -304,12 +307,14 @@ def _votes(quorum: QuorumState, running: RunningMap) -> Iterator[Breach]:
 NO_LINKS = Unknown("corosync lists no links")
 
 
-def _links(facts: Facts) -> Results:
-    health, membership = _known(facts, LinkHealth), _known(facts, Membership)
+def _links(facts: Facts) -> CheckResults:
+    health, membership = known_or_none(facts, LinkHealth), known_or_none(facts, Membership)
     command = sh("corosync-cfgtool -s")
-    for peer in membership.absent if membership else ():
-        if not peer.connected:
-            yield Breach(f"no link to {peer.name} is up", command, _NODE_GONE, (node(peer.name),))
+    if membership:
+        for peer in membership.absent:
+            if not peer.connected:
+                text = f"no link to {peer.name} is up"
+                yield Breach(text, command, _NODE_GONE, (node(peer.name),))
     if health is None:
         return
     running, knet, rings = health
@@ -334,14 +339,14 @@ def _links(facts: Facts) -> Results:
             yield Breach(text, command, explained_by, links(ring.link), Severity.WARNING)
 
 
-def _fencing(facts: Facts) -> Results:
-    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+def _fencing(facts: Facts) -> CheckResults:
+    cluster, pacemaker = known_or_none(facts, ClusterState), known_or_none(facts, Pacemaker)
     if cluster and not cluster.fencing:
         yield "fencing is off"
         return
-    if cluster is None or pacemaker is None or not pacemaker.is_complete or cluster.unshown:
+    if cluster is None or pacemaker is None or not pacemaker.is_complete or cluster.is_pasted:
         return
-    running = _known(facts, RunningMap)
+    running = known_or_none(facts, RunningMap)
     ids = {str(entry.nodeid) for entry in running.nodes} if running else set()
     members = [
         state.name
@@ -349,12 +354,10 @@ def _fencing(facts: Facts) -> Results:
         if state.type == "member" and (state.online or not ids or state.id in ids)
     ]
     # A guest node is fenced by stopping its virtual machine.
-    remotes = [name for name, resource in _connections(facts).items() if name == resource]
-    targets, predictor = (
-        # A single member has no peer that could fence it, and is left out.
-        members * (len(members) > 1) + remotes,
-        FencingPredictor(pacemaker, members),
-    )
+    remotes = [name for name, resource in _remote_connections(facts).items() if name == resource]
+    # A single member has no peer that could fence it, and is left out.
+    targets = members + remotes if len(members) > 1 else remotes
+    predictor = FencingPredictor(pacemaker, members)
     if not targets:
         yield "a single node needs no fencing"
     elif not (predictor.has_fencing_method or pacemaker.services):
@@ -390,11 +393,11 @@ def _why_fencing_fails(
     name: str, predictor: FencingPredictor, cluster: ClusterState, facts: Facts
 ) -> str:
     """Returns what the running cluster shows against fencing a node that its configuration covers."""
-    stack, disks = _known(facts, Stack), _known(facts, SbdDisks)
-    history, fencer = _known(facts, FenceHistory), _known(facts, FenceDevices)
-    running = _known(facts, RunningMap)
+    stack, disks = known_or_none(facts, Stack), known_or_none(facts, SbdDisks)
+    history, fencer = known_or_none(facts, FenceHistory), known_or_none(facts, FenceDevices)
+    running = known_or_none(facts, RunningMap)
     is_local = running is not None and cluster.name_of(running.local_nodeid) == name
-    events = (event for event in (history.events if history else ()) if event.target == name)
+    events = [event for event in history.events if event.target == name] if history else []
     if next((event.status for event in events if event.status != "pending"), "") == "failed":
         return "the last attempt failed"
     devices = [
@@ -409,7 +412,11 @@ def _why_fencing_fails(
         return ""
     if only_sbd and disks and disks.disks and not disks.has_usable_majority:
         return "too few SBD disks are usable"
-    failed = {item.id for item in by_resource(cluster) if item.failures and not _works(item)}
+    failed = {
+        item.id
+        for item in by_resource(cluster)
+        if item.failures and not _has_working_instance(item)
+    }
     if devices and all(device.id in failed for device in devices):
         return f"'{devices[0].id}' has failed"
     # A fencer can only answer for other nodes, and only if it knows every device that could fence them.
@@ -419,11 +426,11 @@ def _why_fencing_fails(
     return "no fence device lists it" if unlisted else ""
 
 
-def _works(resource: Instances) -> bool:
+def _has_working_instance(resource: Instances) -> bool:
     return any(instance.active and not instance.failed for instance in resource.instances)
 
 
-def _resources_off(cluster: ClusterState) -> str:
+def _why_resources_off(cluster: ClusterState) -> str:
     if cluster.maintenance:
         return "the cluster is in maintenance mode"
     return "stop-all-resources is set" if cluster.stopped else ""
@@ -442,20 +449,20 @@ def _cluster_obstacles(cluster: ClusterState) -> Condition:
     return conditions
 
 
-def _resources(facts: Facts) -> Results:
-    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+def _resources(facts: Facts) -> CheckResults:
+    cluster, pacemaker = known_or_none(facts, ClusterState), known_or_none(facts, Pacemaker)
     if cluster is None or cluster.starting:
         return
-    if why := _resources_off(cluster):
+    if why := _why_resources_off(cluster):
         yield why
         return
     # An excerpt does not show which resources are wanted where.
-    if pacemaker is None or not pacemaker.is_complete or cluster.unshown:
+    if pacemaker is None or not pacemaker.is_complete or cluster.is_pasted:
         return
     obstacles = _cluster_obstacles(cluster)
     if cluster.at_work and not obstacles:
         return
-    reasons = _known(facts, Reasons) or Reasons()
+    reasons = known_or_none(facts, Reasons) or Reasons()
     wanted, stopped = WantedState(pacemaker, cluster, reasons), stopped_resources(cluster)
     roots = WaitFinder(pacemaker, cluster).root_blockers(stopped) if stopped else {}
     active = (item for item in by_resource(cluster) if item.nodes and not item.is_fencing)
@@ -530,10 +537,12 @@ RECENT_SECONDS = 300
 time between the last ones."""
 
 
-def _failing_resources(facts: Facts) -> Results:
-    cluster, pacemaker = _known(facts, ClusterState), _known(facts, Pacemaker)
+def _failing_resources(facts: Facts) -> CheckResults:
+    cluster, pacemaker = known_or_none(facts, ClusterState), known_or_none(facts, Pacemaker)
+    if cluster is None:
+        return
     log = facts.get(Log)
-    for item in by_resource(cluster) if cluster else ():
+    for item in by_resource(cluster):
         recent = [
             count
             for count in item.fail_counts
@@ -552,7 +561,7 @@ def _failing_resources(facts: Facts) -> Results:
             if isinstance(log, Unknown):
                 yield log
                 continue
-            times, age = _series(_logged_failures(log, item.id), log)
+            times, age = _recent_series(_logged_failures(log, item.id), log)
         if times >= MIN_FAILURES and not item.stopped:
             yield Breach(
                 f"resource '{item.id}' has failed {times} times, the last time {ago(age)}",
@@ -573,7 +582,7 @@ def _logged_failures(log: Log, name: str) -> list[float]:
     ]
 
 
-def _series(times: list[float], log: Log) -> tuple[int, float]:
+def _recent_series(times: list[float], log: Log) -> tuple[int, float]:
     """Returns the number of failures and the seconds since the last one; no failures if the series is over.
 
     Times that are less than two seconds apart are one failure, as several logs may have it."""
@@ -585,8 +594,8 @@ def _series(times: list[float], log: Log) -> tuple[int, float]:
     return len(distinct), log.now - distinct[-1]
 
 
-def _failing_nodes(facts: Facts) -> Results:
-    log, health = _known(facts, Log), _known(facts, LinkHealth)
+def _failing_nodes(facts: Facts) -> CheckResults:
+    log, health = known_or_none(facts, Log), known_or_none(facts, LinkHealth)
     if log is None or log.pasted or health is None:
         return
     explained_by = Condition.LINK_DOWN | Condition.RING_UNSTABLE | Condition.PACKETS_LOST
@@ -597,7 +606,7 @@ def _failing_nodes(facts: Facts) -> Results:
     losses = [event for event in log.events_between(log.since) if event.kind == "left"]
     for entry in health.running.nodes:
         own = (item for item in losses if str(entry.nodeid) in item.values.get("id", "").split())
-        times, age = _series([event.time for event in own], log)
+        times, age = _recent_series([event.time for event in own], log)
         if times >= MIN_FAILURES:
             yield Breach(
                 f"{entry.name} has dropped out {times} times, the last time {ago(age)}",
@@ -610,7 +619,7 @@ def _failing_nodes(facts: Facts) -> Results:
     # The current period of the log begins with corosync's last start, so it would hide earlier crashes.
     kills = [event for event in log.events_between(log.now - 3600) if event.kind == "killed"]
     for name in ("corosync", "pacemaker", "sbd"):
-        times, age = _series(
+        times, age = _recent_series(
             [item.time for item in kills if item.values.get("daemon") == name], log
         )
         if times >= MIN_FAILURES:
@@ -626,24 +635,24 @@ class _Check(NamedTuple):
 
     invariant: Invariant
     layer: str
-    results: Callable[[Facts], Results]
+    results: Callable[[Facts], CheckResults]
     parts: tuple[ClusterPart, ...]
     """What must be known to see that the invariant holds."""
 
 
-_RING = ClusterPart.CONFIGURATION, ClusterPart.MEMBERSHIP
-_STATUS = ClusterPart.RESOURCES, ClusterPart.CIB
+_RING_PARTS = ClusterPart.CONFIGURATION, ClusterPart.MEMBERSHIP
+_STATUS_PARTS = ClusterPart.RESOURCES, ClusterPart.CIB
 COROSYNC_CHECKS = (
-    _Check(Invariant.MEMBERS, "corosync", _corosync_members, _RING),
+    _Check(Invariant.MEMBERS, "corosync", _corosync_members, _RING_PARTS),
     _Check(Invariant.QUORUM, "quorum", _quorum, (ClusterPart.QUORUM,)),
     _Check(Invariant.LINKS, "corosync", _links, (ClusterPart.MEMBERSHIP,)),
     _Check(Invariant.STABILITY, "corosync", _failing_nodes, (ClusterPart.MEMBERSHIP,)),
 )
 PACEMAKER_CHECKS = (
-    _Check(Invariant.MEMBERS, "pacemaker", _pacemaker_members, _STATUS),
-    _Check(Invariant.FENCING, "fencing", _fencing, (ClusterPart.FENCING, *_STATUS)),
-    _Check(Invariant.RESOURCES, "resources", _resources, _STATUS),
-    _Check(Invariant.STABILITY, "resources", _failing_resources, _STATUS),
+    _Check(Invariant.MEMBERS, "pacemaker", _pacemaker_members, _STATUS_PARTS),
+    _Check(Invariant.FENCING, "fencing", _fencing, (ClusterPart.FENCING, *_STATUS_PARTS)),
+    _Check(Invariant.RESOURCES, "resources", _resources, _STATUS_PARTS),
+    _Check(Invariant.STABILITY, "resources", _failing_resources, _STATUS_PARTS),
 )
 
 
@@ -682,14 +691,13 @@ def _observations(check: _Check, results: list[Breach | Unknown | str]) -> Itera
         yield start._replace(status=Status.NOT_SEEN, text=gaps.describe_reason(gap), gap=gap)
 
 
-# What only a comparison of the nodes shows.
-
-
 def quorate_partitions(peers: Peers) -> list[list[Peer]]:
     """Returns the examined nodes of each quorate partition; empty if the nodes were seen at different
     times. Rings with a common member count as one, as a node may not have noticed a change yet."""
+    if not peers.simultaneous:
+        return []
     partitions: list[tuple[frozenset[int], list[Peer]]] = []
-    for peer, quorum in peers.with_fact(QuorumState) if peers.simultaneous else ():
+    for peer, quorum in peers.with_fact(QuorumState):
         ring = frozenset(voter.nodeid for voter in quorum.voters if voter.nodeid)
         if quorum.provider and quorum.quorate and ring:
             same = [partition for partition in partitions if partition[0] & ring]
@@ -727,8 +735,8 @@ def with_comparison(health: Health, peers: Peers) -> Health:
     answered = [
         peer
         for peer in peers.members
-        if _known(peer.facts, QuorumState)
-        or ((stack := _known(peer.facts, Stack)) and not stack.corosync)
+        if known_or_none(peer.facts, QuorumState)
+        or ((stack := known_or_none(peer.facts, Stack)) and not stack.corosync)
     ]
     # If every node was examined at about the same time, no other partition can be hidden, so the doubt
     # OTHER_PARTITION is lifted.

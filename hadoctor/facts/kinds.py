@@ -1,5 +1,5 @@
-"""Facts about input files and about a run. The parsed configurations are facts too, but are defined in
-`hadoctor.model`."""
+"""Defines the small facts that come with an input: the files next to it, and how and when it was read. The
+parsed configurations are facts too, but are defined in `hadoctor.model`."""
 
 from __future__ import annotations
 
@@ -109,9 +109,6 @@ class AsCorosync3(NamedTuple):
     facts: Facts
 
 
-# The text of a Pacemaker configuration as a fact, in addition to its parsed model.
-
-
 class PacemakerFile(NamedTuple):
     """The text of crm commands or a CIB, with every reason why the crm shell or the schema rejects
     it."""
@@ -173,26 +170,23 @@ class PacemakerFile(NamedTuple):
         """Returns a function that tells whether something at a place is already rejected, so that
         rules need not report it again."""
         starts: list[int] = []
-        ends: list[int] = []
+        furthest_ends: list[int] = []
         for start, end in sorted(
             (refusal.at.start, refusal.at.end)
             for refusal in self.refusals
             if refusal.rejects_configuration
         ):
             starts.append(start)
-            # `ends` holds the furthest end so far. An empty place counts as one character.
-            ends.append(max(end, start + 1, *ends[-1:]))
+            # An empty place counts as one character.
+            furthest_ends.append(max(end, start + 1, *furthest_ends[-1:]))
 
         # Only the ranges that start before the end of the place can overlap it. One of them does if the
         # furthest of their ends lies after the start of the place.
         def overlaps(at: Span) -> bool:
             earlier = bisect_left(starts, max(at.end, at.start + 1))
-            return earlier > 0 and ends[earlier - 1] > at.start
+            return earlier > 0 and furthest_ends[earlier - 1] > at.start
 
         return overlaps
-
-
-# All corosync.conf files of a run, as one fact for the rules that compare clusters.
 
 
 class Fleet:
@@ -208,9 +202,6 @@ class Fleet:
     @cached_property
     def clusters(self) -> tuple[Cluster, ...]:
         return group_by_cluster(self.files, self._hosts)
-
-
-# Nodes that could not be queried.
 
 
 class ConnectionFailure(Enum):

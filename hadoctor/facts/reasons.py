@@ -1,7 +1,5 @@
-"""Why resources are stopped or not promoted, according to Pacemaker's scheduler (`scheduler.why`).
-
-If the scheduler gave no answer, hadoctor names only the few reasons that are certain without calculating
-scores or evaluating the rules in the CIB."""
+"""Holds the answers of Pacemaker's scheduler (`scheduler.why`) on why resources are stopped or not
+promoted."""
 
 from __future__ import annotations
 
@@ -121,7 +119,7 @@ class DownExplainer:
     def _disabling_settings(self, resource: Resource, promoted: bool) -> Iterator[str]:
         for name, disabling_values in (
             # An unpromoted target-role is a reason only if the question is about promotion.
-            ("target-role", ("stopped", *UNPROMOTED_ROLES * promoted)),
+            ("target-role", ("stopped", *UNPROMOTED_ROLES) if promoted else ("stopped",)),
             ("is-managed", (False,)),
             ("maintenance", (True,)),
         ):
@@ -178,9 +176,6 @@ def _location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
     return bans
 
 
-# Which resources wait for others that are down, by their groups and mandatory constraints.
-
-
 class Wait(NamedTuple):
     """A dependency on another resource that is not met."""
 
@@ -189,12 +184,11 @@ class Wait(NamedTuple):
     """The state of the other resource: `down` or `not promoted`."""
 
     def __str__(self) -> str:
-        # `by` is the ID of the group or constraint that creates the dependency.
-        relation, by, other, *_ = self.dependency
+        relation, origin_id, other, *_ = self.dependency
         if relation == "group":
-            return f"'{other}', an earlier member of group '{by}', is {self.state}"
+            return f"'{other}', an earlier member of group '{origin_id}', is {self.state}"
         verb = "starts it after" if relation == "after" else "requires it to run with"
-        return f"'{by}' {verb} '{other}', which is {self.state}"
+        return f"'{origin_id}' {verb} '{other}', which is {self.state}"
 
 
 class WaitFinder:
@@ -207,11 +201,9 @@ class WaitFinder:
         """Whether each running resource is promoted. It has the primitives, and the groups, clones and
         bundles that contain them."""
         for resource in cluster.resources:
-            for name in (
-                (without_instance_number(resource.id), *resource.parents)
-                if online.intersection(resource.nodes)
-                else ()
-            ):
+            if online.isdisjoint(resource.nodes):
+                continue
+            for name in (without_instance_number(resource.id), *resource.parents):
                 self._running[name] = self._running.get(name, False) or is_promoted(resource.role)
 
     def of(self, id_: str, *, promoted: bool = False) -> Wait | None:
@@ -268,9 +260,6 @@ class WaitFinder:
         return any(state is not None and (state or not promoted) for state in states)
 
 
-# What the configuration wants of a resource, as far as that is certain without the scheduler.
-
-
 class WantedState:
     """Says where, and in which role, the resources of a cluster should run."""
 
@@ -309,7 +298,7 @@ class WantedState:
             or resource.outermost.kind == "bundle"
         ):
             return 0, None
-        most = _number(resource.clone, 1, "promoted-max", "master-max")
+        most = _numeric_meta_attribute(resource.clone, 1, "promoted-max", "master-max")
         demoted = setting_text(resource.meta("target-role")).lower() in UNPROMOTED_ROLES
         optional = demoted or self.may_be_down(WhyDownQuestion(name, promoted=True))
         return 0 if optional or most is None else most, most
@@ -327,7 +316,7 @@ class WantedState:
         if not (idle and resource and resource.clone) or resource.outermost.kind == "bundle":
             return []
         instances = sum(len(instance.nodes) for instance in clone.instances)
-        limit = _number(resource.clone, instances + 1, "clone-max")
+        limit = _numeric_meta_attribute(resource.clone, instances + 1, "clone-max")
         opt_in = values.boolean(setting_text(pacemaker.property("symmetric-cluster"))) is False
         by_capacity = setting_text(pacemaker.property("placement-strategy")) not in ("", "default")
         if limit is None or instances >= limit or opt_in or by_capacity:
@@ -384,7 +373,7 @@ class WantedState:
         return combine(*places) if places else set()
 
 
-def _number(clone: Resource, default: int, *names: str) -> int | None:
+def _numeric_meta_attribute(clone: Resource, default: int, *names: str) -> int | None:
     """Returns the first of these meta attributes that is set; None if it has a rule or is not a number."""
     if any(map(clone.meta_depends_on_rule, names)):
         return None

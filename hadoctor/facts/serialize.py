@@ -14,7 +14,7 @@ from functools import cache
 from typing import Any
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.stored_names import stored_fields, stored_name
+from hadoctor.facts.stored_names import fields_by_stored_name, stored_fields
 from hadoctor.facts.wire import dump_unknown, load_unknown
 
 NUMBER_LIMIT = 1 << 63
@@ -121,7 +121,7 @@ def _enum_reader(kind: type[Enum]) -> Reader:
 
 
 def _union_reader(kinds: tuple[Any, ...]) -> Reader:
-    choices = [(frozenset(_fields_by_stored_name(kind)), _reader_for(kind)) for kind in kinds]
+    choices = [(frozenset(fields_by_stored_name(kind)), _reader_for(kind)) for kind in kinds]
 
     def read(data: Any) -> Any:
         ordered = choices
@@ -175,12 +175,8 @@ def _tuple_reader(*kinds: Any) -> Reader:
     return read
 
 
-def _fields_by_stored_name(kind: Any) -> dict[str, str]:
-    return {stored_name(kind, field): field for field in getattr(kind, "_fields", ())}
-
-
 def _named_tuple_reader(kind: Any) -> Reader:
-    field_of = _fields_by_stored_name(kind)
+    field_of = fields_by_stored_name(kind)
     readers: dict[str, Reader] = {}
 
     def read(data: Any) -> Any:

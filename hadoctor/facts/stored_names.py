@@ -27,6 +27,11 @@ def stored_name(kind: type, field: str) -> str:
     return _STORED_NAMES[kind].get(field, field) if kind in _STORED_NAMES else field
 
 
+def fields_by_stored_name(kind: Any) -> dict[str, str]:
+    """Returns the fields of a named tuple by their names in JSON; empty for any other type."""
+    return {stored_name(kind, field): field for field in getattr(kind, "_fields", ())}
+
+
 def stored_fields(record: Any) -> dict[str, Any]:
     """Returns the values of a named tuple by their names in JSON."""
     return {stored_name(type(record), field): value for field, value in record._asdict().items()}

@@ -1,8 +1,5 @@
-"""A subject is one input of a run together with its facts. This module also has filters for streams of
-subjects, and the fact about templates.
-
-A configuration is *uncounted* if its findings are reported, but do not affect the exit code. That is the
-default for some kinds of files that are found by searching a folder, such as documents."""
+"""Defines a subject: one input of a run together with its facts. Its scope says which rules check it; each
+folder of rules has one scope."""
 
 from __future__ import annotations
 
@@ -129,7 +126,8 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
     """Yields each subject, followed by the other configurations in its file."""
     for subject in subjects:
         yield subject
-        yield from subject.parts if isinstance(subject, Subject) else ()
+        if isinstance(subject, Subject):
+            yield from subject.parts
 
 
 def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
@@ -150,7 +148,7 @@ def split_uncounted(
         counted = [part for part in parts if part.input.kind not in subject.uncounted_notations]
         uncounted = [part for part in parts if part.input.kind in subject.uncounted_notations]
         if any(part.scope == COROSYNC for part in counted):
-            # The file's corosync.conf stays with the counted parts. The uncounted ones get an `example` of
+            # The file's corosync.conf stays with the counted parts. The uncounted ones become an example of
             # their own, so that they are not paired with the corosync.conf of another file.
             uncounted = [part._replace(example=subject.input.path) for part in uncounted]
         aside += _join_parts(uncounted, remarks)
@@ -182,9 +180,6 @@ def record_subjects(
             seen += subject, *subject.parts
         yield subject
 
-
-# Templates: texts with placeholders. The real configuration is unknown, so the rules check sample
-# renderings, which are called readings.
 
 Ranges = list[tuple[int, int]]
 """Offsets in the text with the placeholders."""

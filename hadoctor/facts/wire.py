@@ -1,5 +1,8 @@
 """Converts values to lines of JSON and back, for connections and stored records. This module also runs
-under Python 3.6."""
+under Python 3.6.
+
+Each message of a connection is one line, and an empty line is a heartbeat. A request is `[number,
+function, arguments]`, its answer `[number, succeeded, value]`."""
 
 from __future__ import annotations
 
@@ -10,8 +13,6 @@ from typing import Any
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.stored_names import stored_fields
-
-# Converts `Unknown` to JSON and back: `{"unknown": "why", "kind": "no file"}`.
 
 _KIND_BY_ENDING = {
     "does not exist": Missing.NO_FILE,
@@ -53,10 +54,6 @@ def _infer_kind(why: str) -> Missing:
         return Missing.NO_ANSWER
     return Missing.NO_PERMISSION if why.endswith("(not asked as root)") else Missing.OTHER
 
-
-# The messages of a connection: one line of JSON each. An empty line is a heartbeat.
-#
-# A request is `[number, function, arguments]`, its answer `[number, succeeded, value]`.
 
 HEARTBEAT_SECONDS = 1.0
 """Seconds between two heartbeats, in both directions."""

@@ -1,7 +1,8 @@
-"""Probes for what the cluster runs: agents, DRBD, HANA, and the configurations of services.
+"""Declares the probes for what the cluster runs.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `agents` finds the installed resource agents and fence agents.
+* `drbd_status` reads the state of DRBD, and `hana` the replication hooks of HANA.
+* `binds` finds the addresses that services bind, and `config_digests` hashes their configuration files."""
 
 from __future__ import annotations
 
@@ -46,8 +47,6 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import CONFIG_FILES
 from hadoctor.target import DEFAULTS
 
-# The installed resource and fence agents, from the folders that Pacemaker searches.
-
 OCF_FOLDER = "/usr/lib/ocf/resource.d"
 FENCE_AGENT_FOLDER = "/usr/sbin"
 _ATTRIBUTE = re.compile(r'\b(class|provider|type)="([^"]*)"')
@@ -63,9 +62,8 @@ def installed_agents(world: World) -> InstalledAgents | Unknown:
     ocf_agents = []
     for provider in providers:
         types = world.names(f"{OCF_FOLDER}/{provider}")
-        ocf_agents += [
-            f"{provider}:{type_}" for type_ in (() if isinstance(types, Unknown) else types)
-        ]
+        if not isinstance(types, Unknown):
+            ocf_agents += [f"{provider}:{type_}" for type_ in types]
     installed = InstalledAgents(
         tuple(ocf_agents), tuple(program for program in programs if program.startswith("fence_"))
     )
@@ -102,8 +100,6 @@ def _find_agent_defect(world: World, agent: str, path: str) -> BrokenAgent | Non
         return BrokenAgent(agent, path, file_stat.mode, program)
     return None
 
-
-# Reads the state of DRBD; never brings a resource up or connects it.
 
 _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 """A device in /proc/drbd. The groups are: 1 minor number, 2 connection state, 3 and 4 the roles of this
@@ -190,14 +186,11 @@ def _read_drbd_peer(connection: dict[str, Any]) -> DrbdPeer:
     )
 
 
-# The replication hook of each HANA database that has a resource. HANA's files are often on NFS, so
-# only commands with a time limit touch them.
-
 HANA_MAX = 8
 """Maximum number of databases, and of the hooks and sites of each."""
 HOOK_LINES = r"^[[:blank:]]*(\[|(provider|path)[[:blank:]]*=)"
 """A pattern for the lines of global.ini that define hooks. The other lines may contain secrets."""
-_SCRIPT = r"/[\w./+-]{1,250}"
+HOOK_SCRIPT = r"/[\w./+-]{1,250}"
 _NO_FILE = "No such file or directory"
 
 
@@ -240,7 +233,6 @@ def _check_database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
     ]
     refused = world.on_node(refused_by_sudo, database.user, commands)
     if isinstance(refused, Unknown):
-        # `unasked` says why sudo could not be queried, as `unread` says why global.ini could not be read.
         return database._replace(refused=None, unasked=refused.why)
     return database._replace(refused=refused)
 
@@ -268,18 +260,16 @@ def _is_script_missing(world: World, hook: HanaHook) -> bool:
     """Returns whether a hook's script certainly does not exist.
 
     HANA also loads a compiled script (`.pyc`), so `ls` must miss both files. HANA replaces variables in the
-    path, so a path with other characters than those of `_SCRIPT` is not checked."""
-    if not re.fullmatch(_SCRIPT, hook.script) or not hook.path:
+    path, so a path with other characters than those of `HOOK_SCRIPT` is not checked."""
+    if not re.fullmatch(HOOK_SCRIPT, hook.script) or not hook.path:
         return False
     result = world.run("ls", "-L", hook.script, f"{hook.script}c")
     return not isinstance(result, Unknown) and result.err.count(_NO_FILE) == 2
 
 
 _GREP_ARGUMENTS = f"{re.escape(HOOK_LINES)} {HanaDatabase('[A-Z0-9]{3}').settings}"
-"""A regular expression for the arguments with which `_read_hooks` runs grep, for READS."""
+"""A regular expression for the arguments of the grep that finds the hooks of HANA."""
 
-
-# Finds the addresses that services bind.
 
 SERVICE_BINDS_SIZE_MAX = 1 << 20
 """Maximum number of bytes to read from a file."""
@@ -326,11 +316,11 @@ def _read_bind_lines(world: World, program: str, paths: list[str]) -> Iterator[t
     contents = world.on_node(
         file_excerpts, paths, SERVICE_BINDS_SIZE_MAX, BIND_LINE_PATTERNS[program]
     )
-    for path, data in () if isinstance(contents, Unknown) else contents.items():
+    if isinstance(contents, Unknown):
+        return
+    for path, data in contents.items():
         yield path, data.decode("latin-1")
 
-
-# Hashes of the configuration files of clustered services.
 
 SERVICE_CONFIGS_SIZE_MAX = 1 << 20
 """Maximum number of bytes to read from a file."""
@@ -345,17 +335,19 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
     # A floating address is the same in the files of all nodes, although only one node has it.
     floating = _floating_addresses(optional(world))
     own = tuple(word for word in host_names_and_addresses(world) if word not in floating)
-    hashes = world.on_node(
+    neutral_digests = world.on_node(
         file_digests, paths[:SERVICE_CONFIGS_FILES_MAX], SERVICE_CONFIGS_SIZE_MAX, own
     )
-    if isinstance(hashes, Unknown):
-        return hashes
-    # `hashes` ignore the host's own names and addresses, while these digests include them.
-    plain = world.on_node(file_digests, list(hashes), SERVICE_CONFIGS_SIZE_MAX, ())
-    if isinstance(plain, Unknown):
-        return plain
+    if isinstance(neutral_digests, Unknown):
+        return neutral_digests
+    exact_digests = world.on_node(file_digests, list(neutral_digests), SERVICE_CONFIGS_SIZE_MAX, ())
+    if isinstance(exact_digests, Unknown):
+        return exact_digests
     return ServiceConfigs(
-        tuple(ServiceConfig(path, digest, plain.get(path, "")) for path, digest in hashes.items())
+        tuple(
+            ServiceConfig(path, digest, exact_digests.get(path, ""))
+            for path, digest in neutral_digests.items()
+        )
     )
 
 
@@ -378,7 +370,7 @@ def _expand_folder(world: World, location: str) -> list[str]:
 
 
 def host_names_and_addresses(world: World) -> Iterator[bytes]:
-    """Yields the names and addresses of this host, which `tasks.content_digest` ignores so that the files
+    """Yields the names and addresses of this host, which `content_digest` ignores so that the files
     of different nodes can be compared. The longest come first, so that none is replaced only in part."""
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     interfaces = own_interfaces(world)
@@ -393,9 +385,6 @@ def host_names_and_addresses(world: World) -> Iterator[bytes]:
             if not address.literal.loopback
         }
     yield from sorted(filter(None, words), key=lambda word: (-len(word), word))
-
-
-# The cluster that a node is in.
 
 
 class LocalCluster(NamedTuple):
@@ -437,15 +426,13 @@ PROBES = (
     Probe(ServiceBinds, "addresses of services", service_binds),
     Probe(ServiceConfigs, "services' files", service_configs),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = (
     "/proc/drbd",
     "drbdsetup status --json",
     f"grep -a -i -E {_GREP_ARGUMENTS}",
-    f"ls -L {_SCRIPT} {_SCRIPT}",
+    f"ls -L {HOOK_SCRIPT} {HOOK_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -22,8 +22,6 @@ from hadoctor.model import host_files
 from hadoctor.model.address import parse
 from hadoctor.model.distributions import IFCFG_FOLDERS
 
-# Reads fstab, and the links that enable mount units.
-
 UNIT_FOLDER = "/etc/systemd/system"
 _DEPENDENCY_SUFFIXES = (".wants", ".requires")
 _MOUNT_SUFFIXES = (".mount", ".automount")
@@ -45,14 +43,14 @@ def _enabled_mount_units(world: World) -> Iterator[str]:
     for names in world.listings(
         [f"{UNIT_FOLDER}/{folder}" for folder in folders if folder.endswith(_DEPENDENCY_SUFFIXES)]
     ):
-        for name in () if isinstance(names, Unknown) else names:
+        if isinstance(names, Unknown):
+            continue
+        for name in names:
             # The unit of / is `-.mount`. It is left out because it begins with a dash, and a command would
             # take it for an option.
             if name.endswith(_MOUNT_SUFFIXES) and not name.startswith("-"):
                 yield name
 
-
-# Compares addresses, mounts and files with what is stored.
 
 _NETWORK_FILES = {
     f"{IFUPDOWN_CONF}.d": r"[\w-]+(\.cfg|\.conf)?",
@@ -111,7 +109,9 @@ def stored_sysctl(world: World, name: str) -> dict[str, str]:
     old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
     paths, values = [*old, *drop_in_files(world, "sysctl.d")], {}
     for path, data in zip(paths, world.reads(paths, 1 << 16), strict=True):
-        for line in "" if isinstance(data, Unknown) else data.decode("latin-1").splitlines():
+        if isinstance(data, Unknown):
+            continue
+        for line in data.decode("latin-1").splitlines():
             key, mark, value = line.strip().removeprefix("-").partition("=")
             if mark and key.strip().replace("/", ".") == name.replace("/", "."):
                 values[path] = value.strip()
@@ -152,7 +152,9 @@ def _unstored_addresses(world: World) -> tuple[str, ...] | None:
     own = [address for address in interfaces.addresses if address.literal in used]
     paths = [IFUPDOWN_CONF]
     for folder, names in zip(_NETWORK_FILES, world.listings([*_NETWORK_FILES]), strict=True):
-        for name in () if isinstance(names, Unknown) else names:
+        if isinstance(names, Unknown):
+            continue
+        for name in names:
             if re.fullmatch(_NETWORK_FILES[folder], name):
                 paths.append(f"{folder}/{name}")
     texts = world.on_node(file_excerpts, paths[:200], 1 << 18, _ADDRESS_LINE)

@@ -207,8 +207,7 @@ def _count_packets(
             Passed(*key, n) for key, n in passed.most_common(FLOWS_MAX) if key[1] in counts.ports
         ),
         counts.refusals()[:FLOWS_MAX],
-        # Whether the capture is complete.
-        seen < PACKETS_MAX and max(len(flows), len(passed)) <= FLOWS_MAX and not overflow,
+        complete=seen < PACKETS_MAX and max(len(flows), len(passed)) <= FLOWS_MAX and not overflow,
     )
 
 

@@ -1,7 +1,8 @@
-"""The time services of this node, and whether its clock is synchronised.
+"""Declares the probe for the time services of this node, and for whether its clock is synchronised.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `time_services` finds the daemons, and puts the fact together.
+* `chrony`, `ntpd` and `timesyncd` read the status of each daemon.
+* `steps` finds the settings and jobs that can make the clock jump."""
 
 from __future__ import annotations
 
@@ -9,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.gather import Probe, Recorded, expecting, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, optional, without_gaps
 from hadoctor.collect.probe.identity import CONTAINERS, virtualization
 from hadoctor.collect.probe.query import field_value, run_checked, running_programs
 from hadoctor.collect.probe.systemd import (
@@ -47,8 +48,7 @@ def clock(world: World) -> Clock | Unknown:
         world, {PROCESSES[process] for process in processes if process in PROCESSES}
     )
     state = _best_state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
-    # systemd is asked for details only if the clock does not follow a source. `unselected` lists the sources
-    # if the daemon has selected none of them.
+    # systemd is asked for details only if the clock does not follow a source.
     if not (isinstance(state, Synchronization) and state.follows_source and not state.unselected):
         daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
     platform = virtualization(world)
@@ -62,8 +62,8 @@ def clock(world: World) -> Clock | Unknown:
             optional(world), [daemon.kind for daemon in daemons if daemon.running or daemon.enabled]
         ),
         min((world.now() - start for start in starts if start is not None), default=None),
-        platform in CONTAINERS,
-        platform not in ("none", "") and platform not in CONTAINERS,
+        container=platform in CONTAINERS,
+        virtual=platform not in ("none", "") and platform not in CONTAINERS,
     )
 
 
@@ -143,9 +143,6 @@ def _best_state(world: World, kinds: list[str]) -> Synchronization | Unknown:
     return best
 
 
-# Reads chronyd's status: `chronyc -c` prints values between commas, chronyc(1). Support
-# bundles have the plain output instead.
-
 TRACKING = ("chronyc", "-n", "-c", "tracking")
 _REFERENCE, _ADDRESS, _CHRONY_STRATUM, _TIME, _OFFSET = range(5)
 """Positions of the values in the output of `chronyc -c tracking`, as is `_LEAP`."""
@@ -175,8 +172,7 @@ def chrony_state(world: World) -> Synchronization | Unknown:
 
 def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronization:
     """Asks chronyd why it has selected no source. Only root gets all answers, and none is essential."""
-    for kind in Missing:
-        world = expecting(world, kind)
+    world = without_gaps(world)
 
     def ask(line: str) -> str:
         result = run_checked(world, *line.split())
@@ -265,8 +261,6 @@ def read_sources(output: str, *, plain: bool = False) -> list[TimeSource]:
     return sources
 
 
-# Reads the status of ntpd (ntp and ntpsec) from the variables that `ntpq` prints.
-
 NTPQ_VARIABLES = ("ntpq", "-n", "-c", "rv 0 leap,stratum,offset,refid")
 UNSYNCHRONIZED_STRATUM = 16
 """The stratum of a clock without a source."""
@@ -319,9 +313,6 @@ def read_ntp_peers(output: str) -> list[TimeSource]:
     return sources
 
 
-# Reads the status of systemd-timesyncd: `timedatectl show-timesync`, and the file that exists while the
-# clock is synchronised, systemd-timesyncd.service(8).
-
 SYNCHRONIZED_FILE = "/run/systemd/timesync/synchronized"
 SHOW_TIMESYNC = ("timedatectl", "show-timesync", "--all")
 _TIMESYNCD_STRATUM = re.compile(r"\bStratum=(\d+)")
@@ -347,8 +338,6 @@ def timesyncd_state(world: World) -> Synchronization | Unknown:
         servers=tuple(values.get("ServerAddress", "").split()),
     )
 
-
-# Settings and jobs that can make the clock jump.
 
 CHRONY_FOLDERS = from_all_distributions(lambda row: row.chrony.folders)
 NTP_FILES = ("/etc/ntp.conf", "/etc/ntpsec/ntp.conf", "/etc/ntp/ntp.conf")
@@ -399,8 +388,9 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
         _FILE_SIZE_MAX,
         _TIME_JOB_LINE,
     )
-    for path, data in () if isinstance(jobs, Unknown) else jobs.items():
-        clock_steps += matching_steps(path, decode_lines(data), _JOB, "job")
+    if not isinstance(jobs, Unknown):
+        for path, data in jobs.items():
+            clock_steps += matching_steps(path, decode_lines(data), _JOB, "job")
     return tuple(clock_steps)
 
 
@@ -424,8 +414,6 @@ def matching_steps(
 PROBES = (
     Probe(Clock, "clock", clock, in_bundle=lambda world: show_units(world, ("ntpd.service",), ())),
 )
-"""The probes that `gather` runs. The probe also runs on a support bundle that can answer the query in
-`in_bundle`."""
 
 
 READS = (
@@ -447,6 +435,4 @@ READS = (
     *NTP_FILES,
     *(f"{folder}/.*" for folder in CHRONY_FOLDERS),
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded. A `Recorded` entry is a command whose output support
-bundles contain: its line, a text that valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -1,5 +1,5 @@
-"""Reads the configuration texts of a node from its files and daemons, and parses simple formats for other
-probes."""
+"""Reads the configuration texts of a node from its files and daemons, and parses its corosync.conf for the
+probes that need its names, files or ports."""
 
 from __future__ import annotations
 
@@ -41,7 +41,6 @@ class Texts(NamedTuple):
 def read_texts(world: World) -> Texts:
     """Reads all configuration texts. A text that cannot be read is Unknown, without affecting the
     others."""
-    # With `optional`, a query that fails does not make the whole fact Unknown.
     world = optional(world)
     by_name: dict[str, NodeText | Unknown] = {
         CONF: _read_text(world, CONF_PATH),
@@ -89,8 +88,6 @@ def read_cib(world: World) -> NodeText | Unknown:
 TEXTS_PROBES = (Probe(Texts, "configurations", read_texts),)
 """Also run by `node.probe_configurations`, which needs only a few of the probes."""
 
-
-# The node's corosync.conf, for probes that need its names, files or ports.
 
 _PARSE_LOCK = threading.Lock()
 
@@ -143,7 +140,6 @@ def parse_ini(text: list[str]) -> dict[str, dict[str, str]]:
 
 
 PROBES = TEXTS_PROBES
-"""The probes of this module, which `gather.declared` finds by this name."""
 
 
 READS = (
@@ -152,5 +148,4 @@ READS = (
     *DEFAULTS_PATHS,
     *SBD_PATHS,
 )
-"""Regular expressions for the paths that this module reads. These files are kept when a support bundle is
-loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

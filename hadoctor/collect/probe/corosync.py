@@ -1,7 +1,5 @@
 """Queries the corosync daemon with its tools. They can hang if the daemon is busy, so each has a
-time limit.
-
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+time limit."""
 
 from __future__ import annotations
 
@@ -144,7 +142,6 @@ def knet_links(world: World) -> KnetLinks | Unknown:
 
 def _is_one_way(before: LinkState, after: LinkState) -> bool:
     """Returns whether the peer's pings arrive on a link that is down, while our pings get no answer."""
-    # `heard` counts the pings from the peer, and `pongs` the answers to ours.
     return not after.connected and after.heard > before.heard and after.pongs == before.pongs
 
 
@@ -220,7 +217,6 @@ def ring_counters(world: World) -> Ring | Unknown:
     # `counter_increases` handles a reset of the counter. It takes counters by name, and this single one
     # needs none.
     increase = counter_increases({"": before.retransmitted}, {"": after.retransmitted})
-    # `again` is the number of messages that were retransmitted within `seconds`.
     return after._replace(again=increase[""], seconds=seconds)
 
 
@@ -315,9 +311,7 @@ READS = (
         "corosync-qdevice-tool -s", "State:", ("Qdevice_status", "pcs_quorum_device_status.*")
     ),
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists. A `Recorded` entry is a command whose output support bundles contain: its line, a text that
-valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""
 PROBES = (
     Probe(RunningMap, "corosync's map", running_map, in_bundle=True),
     Probe(QuorumState, "quorum", quorum_state, in_bundle=True),
@@ -326,5 +320,3 @@ PROBES = (
     Probe(RingAddresses, "addresses of the links", ring_addresses, in_bundle=True),
     Probe(QdeviceState, "quorum device", qdevice_state, in_bundle=True),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle. A probe with
-`waits` spends time waiting, and so is started first."""

@@ -1,7 +1,8 @@
-"""Probes for fence devices, SBD disks, watchdogs and the power button. None of them fences a node.
+"""Declares the probes for fencing. None of them fences a node.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `fencer` asks Pacemaker's fencer for its devices and history.
+* `sbd` reads the SBD disks, and `watchdog` the watchdogs.
+* `power_button` finds what the host does when a fence device presses that button."""
 
 from __future__ import annotations
 
@@ -41,8 +42,6 @@ from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 
-# Asks the fencer for its devices and history. Never fences a node.
-
 XML_OPTION = "--output-as=xml"
 TARGETS_MAX = 16
 COVERAGE_TIMEOUT = 8.0
@@ -59,9 +58,11 @@ def fence_devices(world: World) -> FenceDevices | Unknown:
     if isinstance(root, Unknown):
         return root
     registered = _list_items(root)
+    if not registered:
+        return FenceDevices()
     coverage: list[Coverage] = []
     world, start = optional(world), world.now()
-    for node in _member_names(world) if registered else ():
+    for node in _member_names(world):
         if world.now() - start > COVERAGE_TIMEOUT:
             note_failure(
                 world, Unknown(f"no time left to ask who can fence {node}", Missing.NO_ANSWER)
@@ -136,8 +137,6 @@ def newest_first(events: Iterable[FenceEvent]) -> FenceHistory:
     return FenceHistory(tuple(ordered))
 
 
-# Reads the SBD disks. Never sends a message, allocates a slot or opens a watchdog.
-
 SBD_DISKS_MAX = 3
 """The maximum number of disks that sbd accepts."""
 SBD_TIMEOUT = 4.0
@@ -148,7 +147,7 @@ _DUMP_FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
 
 
 def sbd_disks(world: World) -> SbdDisks | Unknown:
-    path = _sbd_config_path(world)
+    path = sbd_config_path(world)
     if isinstance(path, Unknown):
         return SbdDisks()
     data = world.read(path)
@@ -166,7 +165,7 @@ def sbd_disks(world: World) -> SbdDisks | Unknown:
     return SbdDisks(tuple(disks))
 
 
-def _sbd_config_path(world: World) -> str | Unknown:
+def sbd_config_path(world: World) -> str | Unknown:
     existing = (path for path in SBD_PATHS if not isinstance(world.stat(path), Unknown))
     return next(existing, Unknown("sbd has no settings"))
 
@@ -215,8 +214,6 @@ def read_sbd_slots(output: str) -> tuple[SbdSlot, ...]:
     lines = (line.split("\t") for line in output.splitlines())
     return tuple(SbdSlot(*fields[1:4]) for fields in lines if len(fields) == 4)
 
-
-# Reads the watchdogs from /sys only, as opening a watchdog arms it.
 
 WATCHDOG_FOLDER = "/sys/class/watchdog"
 SOFTDOG = "softdog"
@@ -282,8 +279,6 @@ def _softdog_blacklist_file(world: World) -> str:
     return ""
 
 
-# The action of systemd-logind when the power button is pressed: its settings and its current state.
-
 LOGIND_UNIT = "systemd-logind.service"
 LOGIND_CONF = "systemd/logind.conf"
 POWER_KEY_QUERY = (
@@ -347,15 +342,13 @@ def read_power_key_actions(text: str) -> Iterator[tuple[str, str]]:
 PROBES = (
     Probe(FenceDevices, "fence devices", fence_devices),
     Probe(FenceHistory, "history of fencing", fence_history),
-    Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=_sbd_config_path),
+    Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=sbd_config_path),
     Probe(Watchdogs, "watchdogs", watchdogs),
     Probe(Softdog, "softdog", softdog),
     Probe(
         PowerKey, "power key", power_key, in_bundle=lambda world: world.stat(f"/etc/{LOGIND_CONF}")
     ),
 )
-"""The probes that `gather` runs. The probe also runs on a support bundle that can answer the query in
-`in_bundle`."""
 
 
 READS = (
@@ -365,5 +358,4 @@ READS = (
     " ".join(POWER_KEY_QUERY),
     f"/{LOGIND_CONF}.*",
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -1,4 +1,5 @@
-"""Finds changed files and earlier versions of the CIB. This module runs on the node, under Python 3.6."""
+"""Reads earlier versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. They are
+unpacked on the node, so this module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -10,8 +11,6 @@ from typing import Any, NamedTuple
 from hadoctor.collect.probe.world import FileStat, World
 from hadoctor.facts import Unknown
 from hadoctor.util.secrets import mask_named_secrets
-
-# Finds the files that have changed, and how. Only the changed lines leave the node, without their secrets.
 
 ENTRIES_MAX = 20_000
 SIZE_MAX = 128 * 1024
@@ -67,7 +66,9 @@ def find_changed_files(
         if max(state.changed, state.modified) >= since:
             changed.append(ChangedFile(path, state, folder_modified))
         names = world.names(path) if state.kind == "folder" and len(todo) < ENTRIES_MAX else ()
-        inside = (f"{path}/{name}" for name in (() if isinstance(names, Unknown) else names))
+        if isinstance(names, Unknown):
+            continue
+        inside = (f"{path}/{name}" for name in names)
         todo += [(child, state.modified) for child in inside if child not in seen][:ENTRIES_MAX]
     return tuple(changed)
 
@@ -163,9 +164,6 @@ def redact_line(line: str) -> str:
         line = re.sub(pattern, r"\1***", line)
     return re.sub(_SECRET_SETTING, r"\1\2***", line)[:100]
 
-
-# Reads versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. They are unpacked on the
-# node.
 
 SCHEDULER_INPUTS = "/var/lib/pacemaker/pengine"
 SCHEDULER_INPUT_NAME = r"pe-(?:input|warn|error)-(\d{1,9})(?:\.bz2)?"

@@ -1,6 +1,8 @@
-"""Probes for the cluster's files and keys, the cluster file system of Proxmox VE, free space and memory.
+"""Declares the probes for the cluster's files, and for the space that they need.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `permissions` finds the owners and permissions of the cluster's files and keys.
+* `proxmox` asks the cluster file system and the HA manager of Proxmox VE.
+* `capacity` measures free space and memory."""
 
 from __future__ import annotations
 
@@ -29,8 +31,6 @@ from hadoctor.facts.node.files import (
 from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.host import Memory, Room, Storage
 from hadoctor.model.distributions import LOG_FOLDERS, settings_files
-
-# Owners and permissions of the cluster's files and folders.
 
 CLUSTER_FOLDERS = (
     "/etc/corosync",
@@ -75,9 +75,8 @@ def cluster_files(world: World) -> ClusterFiles:
     paths = [*CLUSTER_FOLDERS, *CLUSTER_FILES, *log_folders(world)]
     absent_paths = []
     for folder, names in zip(LISTED_FOLDERS, optional(world).listings(LISTED_FOLDERS), strict=True):
-        paths += [f"{folder}/{name}" for name in (() if isinstance(names, Unknown) else names)][
-            :FILES_MAX
-        ]
+        if not isinstance(names, Unknown):
+            paths += [f"{folder}/{name}" for name in names[:FILES_MAX]]
     paths = list(dict.fromkeys(paths))
     asked = list(
         {
@@ -182,7 +181,6 @@ def authkey(world: World) -> Authkey | Unknown:
     return Authkey(
         state,
         None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
-        # How many different bytes the key has, and whether all are printable, show how random it is.
         key.distinct,
         key.printable,
         entry is not None,
@@ -208,8 +206,6 @@ def _file_state(path: str, stat: FileStat) -> FileState:
     return FileState(path, stat.kind, stat.mode, stat.owner, stat.group, stat.size)
 
 
-# The cluster file system of Proxmox VE, its copy of corosync.conf, and the HA manager.
-
 _MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60})")
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
 
@@ -220,7 +216,6 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     The installed program identifies such a host, because /etc/pve is empty while pmxcfs is down."""
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return None
-    # LOCAL_CONF is /etc/corosync/corosync.conf, which pmxcfs copies from PROXMOX_CONF in /etc/pve.
     shared, local = world.read(PROXMOX_CONF), world.read(LOCAL_CONF)
     if isinstance(shared, Unknown):
         # /proc may hide the process from users other than root. For them, pmxcfs only counts as down if
@@ -245,8 +240,6 @@ def read_ha_status(text: str) -> HaStatus:
         tuple(HaService(*groups) for groups in _SERVICE.findall(text)),
     )
 
-
-# Free space on the file systems that the cluster writes to, and free memory.
 
 STORAGE_PATHS = (
     "/var/lib/pacemaker/cib",
@@ -308,9 +301,7 @@ PROBES = (
     Probe(Storage, "disks", storage, in_bundle=True),
     Probe(Memory, "memory", memory, in_bundle=True),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = ("ha-manager status",)
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

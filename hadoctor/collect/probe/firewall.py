@@ -1,6 +1,4 @@
-"""Probes for the firewall rules, now and after the next boot.
-
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+"""Probes for the firewall rules, now and after the next boot, and for the services that load them."""
 
 from __future__ import annotations
 
@@ -16,8 +14,6 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits
 from hadoctor.model.distributions import BOOT_FILES, FIREWALL_UNITS
 from hadoctor.model.firewall.managers import mentions_path, parse_zones
-
-# Lists the firewall rules with each installed tool.
 
 _COMMANDS = {
     "nft": ("nft", "-j", "list", "ruleset"),
@@ -57,7 +53,6 @@ def firewall(world: World) -> Firewall | Unknown:
         return Unknown(why, Missing.NOT_INSTALLED)
     if re.search('"hook": "(in|e)gress"', texts.get("nft", "")):
         texts["nft"] = _add_chain_devices(world, texts["nft"])
-    # `blind` has the reasons why some rules could not be read.
     return Firewall(**texts, blind=tuple(gaps))
 
 
@@ -67,7 +62,8 @@ def _add_chain_devices(world: World, ruleset: str) -> str:
     result = world.run("nft", "list", "chains")
     devices: dict[tuple[str, ...], list[str]] = {}
     chain_key: list[str] = []
-    for line in () if isinstance(result, Unknown) else result.out.splitlines():
+    output = "" if isinstance(result, Unknown) else result.out
+    for line in output.splitlines():
         match line.split():
             case ["table", family, table, *_]:
                 chain_key = [family, table]
@@ -89,8 +85,6 @@ def _is_firewalld_running(world: World) -> bool:
     processes = running_programs(world, ("firewalld",))
     return not isinstance(processes, Unknown) and bool(processes)
 
-
-# The services that load firewall rules at boot, according to systemd and to their own settings.
 
 UFW_CONF = "/etc/ufw/ufw.conf"
 NFTABLES_FILES = tuple(boot_file.path for boot_file in BOOT_FILES if boot_file.tool == "nft")
@@ -164,7 +158,8 @@ def _apply_unit_settings(
         texts = [properties.get("ExecStart", "")]
         for path in NFTABLES_FILES:
             data = world.read(path)
-            texts += [] if isinstance(data, Unknown) else [data.decode("latin-1")]
+            if not isinstance(data, Unknown):
+                texts.append(data.decode("latin-1"))
         return unit._replace(flushes=any(_FLUSH.search(text) for text in texts))
     return unit
 
@@ -184,10 +179,6 @@ def _list_zones(world: World, *options: str) -> str | Unknown:
     return result.out
 
 
-# The firewall rules that the next boot will load. Only the tools know exactly what their files mean
-# (flushes, positions of rules, long and short options). So the tools load the files themselves, in a
-# temporary network namespace. The rules of the host are not touched.
-
 _LOAD_SCRIPTS = {
     "nft": 'nft -f "$0" && exec nft -j list ruleset',
     "iptables": 'iptables-restore "$0" && exec iptables-save',
@@ -197,6 +188,11 @@ _LOAD_SCRIPTS = {
 
 
 def boot_firewall(world: World) -> BootFirewall | Unknown:
+    """Returns the firewall rules that the next boot will load.
+
+    Only the tools know exactly what their files mean (flushes, positions of rules, long and short options).
+    So the tools load the files themselves, in a temporary network namespace. The rules of the host are not
+    touched."""
     if not world.root:
         return Unknown("needs root to read the firewall rules", Missing.NO_PERMISSION)
     services = firewall_services(world)
@@ -267,7 +263,6 @@ PROBES = (
     Probe(FirewallUnits, "firewall units", firewall_units, in_bundle=True),
     Probe(BootFirewall, "firewall after a boot", boot_firewall),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = (
@@ -284,6 +279,4 @@ READS = (
         )
     ),
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded. A `Recorded` entry is a command whose output support
-bundles contain: its line, a text that valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

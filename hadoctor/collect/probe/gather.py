@@ -1,5 +1,7 @@
-"""Declares probes, runs them in parallel, and keeps them from mistaking a failed query for something that
-does not exist."""
+"""Runs probes in parallel, which takes little longer than the slowest probe.
+
+The time limits of its queries normally end a probe. One that still runs too long is abandoned, and its
+fact is Unknown."""
 
 from __future__ import annotations
 
@@ -19,12 +21,6 @@ from hadoctor.collect.probe.system import ending_programs_at_exit
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, DirectWorld, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.compat import is_out_of_memory, list_folder, read_text
-
-# Runs all probes in parallel, which takes little longer than the slowest probe.
-#
-# A probe is a function from a `World` to a fact of one kind; it is registered in PROBES. The time
-# limits of its queries normally end it. A probe that still runs too long is abandoned, and its fact
-# is Unknown.
 
 T = TypeVar("T")
 TOTAL_TIMEOUT = 30.0
@@ -120,12 +116,6 @@ def gather(
     return ProbeResults(final_facts, durations)
 
 
-# Finds what the modules of this package declare: their PROBES, and in READS what they read. An entry of
-# READS is a `Recorded` or a regular expression. An expression that begins with the plain name of a program
-# matches command lines, and `WatchedWorld.run` refuses any command that no entry matches. One that begins
-# with a slash matches files that `bundle.load` must keep from a sos report.
-
-
 class Recorded(NamedTuple):
     """An entry of READS: a command line whose output support bundles contain."""
 
@@ -160,15 +150,18 @@ def is_declared_command(line: str) -> bool:
 
 @cache
 def _declaring_modules() -> list[object]:
-    """Imports only the modules that declare PROBES or READS. Some others need psutil, which may be
-    missing."""
+    """Imports only the modules and packages that declare PROBES or READS. Some others need psutil, which may
+    be missing."""
     folder = os.path.dirname(__file__)
-    names = (name for name in list_folder(folder) if name.endswith(".py"))
-    return [
-        import_module(f"{__package__}.{name[:-3]}")
-        for name in names
-        if re.search(r"\n(?:PROBES|READS) = ", read_text(os.path.join(folder, name)))
-    ]
+    modules: list[object] = []
+    for entry in list_folder(folder):
+        name = entry.removesuffix(".py")
+        if name.startswith("_") or not name.isidentifier():
+            continue
+        file = os.path.join(name, "__init__.py") if name == entry else entry
+        if re.search(r"\n(?:PROBES|READS) = ", read_text(os.path.join(folder, file))):
+            modules.append(import_module(f"{__package__}.{name}"))
+    return modules
 
 
 class SharedAnswers:
@@ -188,11 +181,6 @@ class SharedAnswers:
             return self._answers[key]
 
 
-# Keeps a probe from taking "no answer" for "nothing there". A probe may read a missing file as an empty
-# one. But if a query times out, is denied or fails, the whole fact is Unknown, whatever the probe returns.
-# A probe that can do without an answer wraps its world in `optional`. Its fact is then kept, and the
-# failure is recorded in the fact `Gaps`.
-
 _FAILURE_KINDS = frozenset(
     (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
 )
@@ -201,9 +189,7 @@ exist."""
 
 
 class WatchedWorld:
-    """Wraps the world of one probe, and records the queries that fail.
-
-    Failures in `needed` make the probe's fact Unknown; failures in `gaps` only make it incomplete."""
+    """Wraps the world of one probe, and records the queries that fail."""
 
     def __init__(
         self, world: World, shared: SharedAnswers | None = None, *, sends: bool = False
@@ -215,7 +201,9 @@ class WatchedWorld:
         self._query_counts: Counter[str] = Counter()
         """How often this probe has made each query."""
         self.needed: list[Unknown] = []
+        """The failures that make the probe's fact Unknown."""
         self.gaps: list[Unknown] = []
+        """The failures that only make it incomplete."""
         self.failure_kinds = _FAILURE_KINDS
         self.idle = Event()
         """Set when the probe pauses, sends packets or ends. `node._with_head_start` waits for this before
@@ -278,7 +266,7 @@ def optional(world: World) -> World:
     """Returns a world for queries without which the fact is incomplete, but still true."""
     if isinstance(world, WatchedWorld):
         world = copy(world)
-        # The copy shares its lists with the original, so its failures are now added to the original's gaps.
+        # The copy shares its lists with the original, so its failures become tolerated ones of the original.
         world.needed = world.gaps
     return world
 
@@ -289,6 +277,14 @@ def expecting(world: World, kind: Missing) -> World:
     if isinstance(world, WatchedWorld):
         world = copy(world)
         world.failure_kinds -= {kind}
+    return world
+
+
+def without_gaps(world: World) -> World:
+    """Returns a world for queries that only add details. If one of them fails, the fact is neither unknown
+    nor recorded as incomplete."""
+    for kind in Missing:
+        world = expecting(world, kind)
     return world
 
 

@@ -1,6 +1,9 @@
-"""Probes for the host: CPU time, kernel settings, open files and automatic upgrades.
+"""Declares the probes for the host.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `cpu` finds whether corosync gets enough CPU time.
+* `kernel` reads kernel settings, and the restrictions on the daemons.
+* `descriptors` counts the daemons' open files.
+* `package_upgrades` finds automatic upgrades."""
 
 from __future__ import annotations
 
@@ -33,8 +36,6 @@ from hadoctor.model.distributions import (
     YAST_UPDATE,
     from_all_distributions,
 )
-
-# Whether corosync gets enough CPU time: reads the kernel's counters twice.
 
 CGROUP_ROOT = "/sys/fs/cgroup"
 POLICIES = (
@@ -158,8 +159,6 @@ def read_cpu_stat(world: World, group: str) -> dict[str, int]:
     }
 
 
-# Kernel settings, and restrictions on the daemons.
-
 NET_SYSCTLS = "/proc/sys/net"
 GLOBAL_SYSCTLS = (
     "ipv4/ip_nonlocal_bind",
@@ -216,8 +215,6 @@ def confinement(world: World) -> Confinement:
     return Confinement(selinux, tuple(profiles[:50]))
 
 
-# Counts the file descriptors of the cluster's daemons.
-
 _OPEN_FILES_LIMIT = re.compile(rb"^Max open files +(\d{1,19}) ", re.M)
 
 
@@ -237,8 +234,6 @@ def open_files(world: World) -> OpenFiles | Unknown:
             counts.append(FilesOfDaemon(process.name, process.pid, len(names), int(limit[1])))
     return OpenFiles(tuple(counts))
 
-
-# Automatic package upgrades of the host.
 
 PACKAGES = ("corosync", "pacemaker")
 """Packages whose upgrade restarts the daemons."""
@@ -386,7 +381,8 @@ def _held_and_installed(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]
             words = line.split()
             if len(words) == 4 and words[3] == "installed":
                 installed.append(words[0])
-                held += [words[0]] if words[1] == "hold" else []
+                if words[1] == "hold":
+                    held.append(words[0])
     if not installed:
         result = world.run("rpm", "-q", "--qf", "%{NAME}\n", *PACKAGES)
         output = "" if isinstance(result, Unknown) else result.out
@@ -394,9 +390,8 @@ def _held_and_installed(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]
     return tuple(held), tuple(installed)
 
 
-# The packages that zypper leaves alone: locks(5) of libzypp.
-
 ZYPPER_LOCKS = "/etc/zypp/locks"
+"""The packages that zypper leaves alone: locks(5) of libzypp."""
 
 
 def locked_packages(text: str, packages: Iterable[str]) -> tuple[str, ...]:
@@ -444,8 +439,6 @@ PROBES = (
     Probe(OpenFiles, "open files", open_files),
     Probe(Upgrades, "automatic upgrades", upgrades),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle. A probe with
-`waits` spends time waiting, and so is started first."""
 
 
 READS = (
@@ -453,5 +446,4 @@ READS = (
     " ".join(APT_COMMAND),
     *PACKAGE_LOGS,
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

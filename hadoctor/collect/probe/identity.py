@@ -1,7 +1,7 @@
-"""Probes for the identity of this host, its installed releases and its running daemons.
+"""Declares the probes for what this host is, and what runs on it.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `host` finds its names, its platform and its installed releases.
+* `daemons` finds the running daemons of the cluster."""
 
 from __future__ import annotations
 
@@ -14,8 +14,6 @@ from hadoctor.collect.probe.world import KEPT_VARIABLES, ProcessInfo, World, is_
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHER_CLUSTER_PROGRAMS, Process, Stack
-
-# The identity of this host, and its installed releases.
 
 PACKAGES = ("corosync", "pacemaker", "crmsh")
 OTHER_PACKAGES = (
@@ -62,7 +60,6 @@ def identity(world: World) -> Identity | Unknown:
         packages={name: release for name, release in packages.items() if name in OTHER_PACKAGES},
         initiator=_iscsi_initiator(optional(world)),
         host_nqn=_first_value(nqn),
-        # The time of this probe.
         taken=world.now(),
         os_like=tuple(system.get("ID_LIKE", "").split()),
         pcs=any(
@@ -183,10 +180,8 @@ IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
 """Also run by `node.probe_configurations`, which needs only a few of the probes."""
 
 
-# Finds the running daemons of a cluster.
-
-# The only environment variable that is read from processes is COROSYNC_MAIN_CONFIG_FILE.
 (CONFIG_VARIABLE,) = KEPT_VARIABLES
+"""COROSYNC_MAIN_CONFIG_FILE, the only environment variable that is read from processes."""
 PROCESS_NAMES = frozenset(
     # The kernel truncates `corosync-qdevice` to 15 characters.
     (
@@ -275,7 +270,6 @@ PROBES = (
     *IDENTITY_PROBES,
     Probe(Stack, "daemons", stack, in_bundle=True),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = (
@@ -284,5 +278,4 @@ READS = (
     *("corosync -v", "pacemakerd --version", "systemd-detect-virt"),
     *("dpkg-query -W -f .*", "rpm -q --qf .*"),
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded."""
+"""The commands and files that these probes may read: see `declarations`."""

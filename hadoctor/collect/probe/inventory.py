@@ -72,7 +72,6 @@ _PACKAGE_QUERIES = (
 
 
 def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    # A `WatchedWorld` runs only the commands in READS. With `optional`, a query that fails is not fatal.
     watched = optional(cast("World", WatchedWorld(world)))
     probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
     return node._replace(
@@ -209,16 +208,16 @@ def _setting_lines(world: World) -> tuple[str, ...] | Unknown:
 def _packages(world: World) -> dict[str, str] | None:
     for command in _PACKAGE_QUERIES:
         result = run_checked(world, *command, limit=2)
+        if isinstance(result, Unknown):
+            continue
         versions: dict[str, list[str]] = {}
-        for row in () if isinstance(result, Unknown) else map(str.split, result.out.splitlines()):
+        for row in map(str.split, result.out.splitlines()):
             if len(row) == 3 and row[0] == "installed":
                 versions.setdefault(row[1], []).append(row[2])
         if versions:
             return {name: ", ".join(sorted(set(numbers))) for name, numbers in versions.items()}
     return None
 
-
-# The files and accounts that the daemons and the configured resources depend on.
 
 STANDARD_PATHS = (
     *("/", "/etc", "/tmp", "/var", "/var/lib", "/var/log", "/run", "/dev/shm", "/dev/null"),
@@ -305,5 +304,4 @@ READS = tuple(
     " ".join((program, *map(re.escape, arguments)))
     for program, *arguments in (*_ROUTING.values(), *_PACKAGE_QUERIES)
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -1,8 +1,9 @@
-"""Tasks that find out whether a service could start on a node, without starting it. They run on the node
-itself, like those in `tasks`, and so also under Python 3.6.
+"""Runs a service's test of its configuration in a sandbox on the node. Such tests are not read-only:
+`nginx -t` creates files and binds ports, and a configuration can load modules. This module also runs under
+Python 3.6.
 
-The argument `hidden` lists the folders that must not be touched. The cluster mounts them on one node only, or
-they are on a network file system, where any access can hang."""
+The sandbox has its own mounts, network, processes and IPC. Its files are overlays whose changes stay in
+memory. Overlays also cut off the node's unix sockets. Root has no capability there to undo any of this."""
 
 from __future__ import annotations
 
@@ -27,8 +28,6 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.util.processes import GRACE_SECONDS
 from hadoctor.util.secrets import mask_secrets
 
-# Paths and accounts.
-
 MISSING, HIDDEN, FILE, FOLDER, OTHER = "missing", "hidden", "file", "folder", "other"
 LINKS_MAX = 40
 
@@ -52,14 +51,16 @@ def is_below(path: str, folders: Iterable[str]) -> bool:
     return any(f"{path}/".startswith(folder.rstrip("/") + "/") for folder in folders)
 
 
-def inspect_paths(world: World, paths: list[Any], hidden: list[str]) -> tuple[PathState, ...]:
+def inspect_paths(
+    world: World, paths: list[Any], hidden_folders: list[str]
+) -> tuple[PathState, ...]:
     """Returns the state of each path, which is given together with a user, or an empty string for root."""
-    return tuple(_inspect_path(path, user, hidden) for path, user in paths)
+    return tuple(inspect_path(path, user, hidden_folders) for path, user in paths)
 
 
-def _inspect_path(path: str, user: str, hidden: Sequence[str]) -> PathState:
+def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathState:
     """Follows a path one name at a time, as a link may lead into a hidden folder."""
-    ids = _account(user)
+    ids = user_and_group_ids(user)
     todo, current, links = path.split("/")[::-1], "/", 0
     info, barrier, is_trusted = os.stat("/"), "", True
     while todo:
@@ -67,7 +68,7 @@ def _inspect_path(path: str, user: str, hidden: Sequence[str]) -> PathState:
         following = os.path.normpath(os.path.join(current, name))
         if following == current:
             continue
-        if is_below(following, hidden):
+        if is_below(following, hidden_folders):
             return PathState(HIDDEN, real=following)
         if not barrier and "x" not in _access(current, info, ids):
             barrier = _describe(current, info)
@@ -99,7 +100,7 @@ def _inspect_path(path: str, user: str, hidden: Sequence[str]) -> PathState:
     )
 
 
-def _account(user: str) -> tuple[int, list[int]]:
+def user_and_group_ids(user: str) -> tuple[int, list[int]]:
     """Returns the ID of a user with those of its groups, the main one first. An unknown user counts as
     root."""
     try:
@@ -158,9 +159,9 @@ def foreign_users(world: World, folders: list[str], units: list[str]) -> dict[st
         user = f"{name} on a terminal" if fields.split()[4] != "0" else ""
         if service:
             user = "" if service.group(2) in own else user or service.group(1)
-        for link in (
-            (f"{process}/cwd", f"{process}/exe", *glob.glob(f"{process}/fd/*")) if user else ()
-        ):
+        if not user:
+            continue
+        for link in (f"{process}/cwd", f"{process}/exe", *glob.glob(f"{process}/fd/*")):
             with suppress(OSError):
                 target = os.readlink(link)
                 for folder in (folder for folder in folders if is_below(target, [folder])):
@@ -168,23 +169,20 @@ def foreign_users(world: World, folders: list[str], units: list[str]) -> dict[st
     return {folder: tuple(sorted(names)) for folder, names in users.items()}
 
 
-# Finds the paths, accounts, addresses and ports that the configuration of a service names. The services have
-# different formats, but all begin a line with a keyword.
-
 CONFIG_BYTES, CONFIG_FILES_MAX, SETTINGS_MAX = 1024 * 1024, 200, 400
-_INCLUDE = re.compile(r"!?include(?:optional|_?dir|_if_exists)?")
+INCLUDE_KEYWORD = re.compile(r"!?include(?:optional|_?dir|_if_exists)?")
 _WITHOUT_FILE = re.compile(
     r"(?!.*file).*(?:pass|secret|auth|token)|<|acl|http-|option|use_|redirect|rewrite|re(?:turn|q|sp)"
     r"|.*(?:location|proxy|uri|url|header|format|command|icon|_page|try_files)"
 )
 """Matches the keywords of lines whose values are secrets, or only look like paths."""
-_PATH = re.compile(
+PATH_VALUE = re.compile(
     r"""(?:([\w-]+)[\s=]+)?(?<![^\s="'])["']?((?:/[\w.@+-]+){2,20})/?(?=$|[\s"';,])"""
 )
 _KEYWORD = re.compile(r"[a-z][\w.-]{0,60}")
-_ACCOUNT = re.compile(r"[a-z_][\w.-]{0,31}")
+ACCOUNT_NAME = re.compile(r"[a-z_][\w.-]{0,31}")
 _BIND_KEYWORD = re.compile(r"(?:bind|listen)(?:[_-]address(?:es)?)?")
-_ADDRESS = re.compile(
+IP_ADDRESS = re.compile(
     r"(?<![\w.:-])(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-fA-F]{1,4}(?::[\da-fA-F]{0,4}){2,7})(?![\w.-])"
 )
 """Matches an IP address, but not one after a hyphen, with which Redis marks an address as optional."""
@@ -201,15 +199,17 @@ class ConfigSetting(NamedTuple):
 
 
 def read_settings(
-    world: World, configs: list[str], hidden: list[str]
+    world: World, configs: list[str], hidden_folders: list[str]
 ) -> tuple[tuple[ConfigSetting, ...], ...]:
     """Returns the settings in each configuration and in the files that it includes. No other part of a line
     leaves the node. The last setting, `changed`, is the time of the latest change to these files."""
-    return tuple(tuple(_settings(world, config, hidden))[:SETTINGS_MAX] for config in configs)
+    return tuple(
+        tuple(_settings(world, config, hidden_folders))[:SETTINGS_MAX] for config in configs
+    )
 
 
-def _config_lines(
-    world: World, config: str, hidden: Sequence[str], files: dict[str, bool]
+def config_lines(
+    world: World, config: str, hidden_folders: Sequence[str], files: dict[str, bool]
 ) -> Iterator[tuple[str, str]]:
     """Yields each line of a configuration without its comment, and its place. The lines of an included file
     follow the line that includes it. `files` collects the files that exist, each with whether it was read."""
@@ -217,7 +217,7 @@ def _config_lines(
 
     def read(path: str) -> Iterator[tuple[str, str]]:
         nonlocal root
-        kind = _inspect_path(path, "", hidden).kind
+        kind = inspect_path(path, "", hidden_folders).kind
         if path in files or kind not in (FILE, HIDDEN):
             return
         is_readable = kind == FILE and len(files) < CONFIG_FILES_MAX
@@ -232,8 +232,8 @@ def _config_lines(
                 keyword, value = _first_words(line)
                 if keyword == "serverroot":
                     root = value
-                elif _INCLUDE.fullmatch(keyword):
-                    for name in _included(os.path.join(root, value), hidden):
+                elif INCLUDE_KEYWORD.fullmatch(keyword):
+                    for name in _included(os.path.join(root, value), hidden_folders):
                         yield from read(name)
 
     return read(config)
@@ -245,18 +245,18 @@ def _first_words(line: str) -> tuple[str, str]:
     return first.lower(), value
 
 
-def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[ConfigSetting]:
+def _settings(world: World, config: str, hidden_folders: Sequence[str]) -> Iterator[ConfigSetting]:
     files: dict[str, bool] = {}
     section = ("", "")
-    for line, place in _config_lines(world, config, hidden, files):
+    for line, place in config_lines(world, config, hidden_folders, files):
         path, (keyword, value) = place.rpartition(":")[0], _first_words(line)
         if keyword in ("user", "group") and value.startswith("${"):
-            value = _apache_variable(world, config, value.strip("${}"), hidden)
-        if _INCLUDE.fullmatch(keyword):
+            value = _apache_variable(world, config, value.strip("${}"), hidden_folders)
+        if INCLUDE_KEYWORD.fullmatch(keyword):
             target = os.path.join(os.path.dirname(config), value)
-            if keyword == "include" and _PATH.fullmatch(target):
+            if keyword == "include" and PATH_VALUE.fullmatch(target):
                 yield ConfigSetting(keyword, target, place)
-        elif keyword in ("user", "group") and _ACCOUNT.fullmatch(value):
+        elif keyword in ("user", "group") and ACCOUNT_NAME.fullmatch(value):
             # The user of a client, or of a list of users, is not an account on the node.
             is_client = section == (path, "[client]")
             if not (is_client or re.search(r"password|^user \S+ (?:on|off)\b", line)):
@@ -267,45 +267,45 @@ def _settings(world: World, config: str, hidden: Sequence[str]) -> Iterator[Conf
         elif value and _KEYWORD.fullmatch(keyword) and not _WITHOUT_FILE.match(keyword):
             # HAProxy's option `transparent` binds an address that the host need not have.
             if _BIND_KEYWORD.fullmatch(keyword) and "transp" not in line:
-                yield from (ConfigSetting("address", ip, place) for ip in _ADDRESS.findall(line))
+                yield from (ConfigSetting("address", ip, place) for ip in IP_ADDRESS.findall(line))
             port = re.fullmatch(r"(?:.*:)?(\d{1,5})", value)
             if port and keyword in ("bind", "listen"):
                 yield ConfigSetting("port", port.group(1), place)
             # Elsewhere, a path with a single name is more likely to be that of a URL.
             if keyword.endswith(("dir", "root")) and re.fullmatch(r"/[\w.@+-]+/?", value):
                 yield ConfigSetting(keyword, value.rstrip("/"), place)
-            yield from _path_settings(keyword, line, place)
-    existing = [path for path in files if _inspect_path(path, "", hidden).kind == FILE]
+            yield from path_settings(keyword, line, place)
+    existing = [path for path in files if inspect_path(path, "", hidden_folders).kind == FILE]
     # A folder changes when a file is removed from it.
     places = (*existing, *map(os.path.dirname, existing))
     changed = max((os.stat(path).st_ctime for path in places), default=0)
     yield ConfigSetting("changed", str(int(changed)), config)
 
 
-def _apache_variable(world: World, config: str, name: str, hidden: Sequence[str]) -> str:
+def _apache_variable(world: World, config: str, name: str, hidden_folders: Sequence[str]) -> str:
     """Returns the value of a variable in the file `envvars`, where Debian names Apache's account."""
-    lines = _config_lines(world, os.path.join(os.path.dirname(config), "envvars"), hidden, {})
+    lines = config_lines(
+        world, os.path.join(os.path.dirname(config), "envvars"), hidden_folders, {}
+    )
     words = (_first_words(re.sub(r"^export\s+", "", line)) for line, _ in lines)
     return dict(words).get(name.lower(), "")
 
 
-def _path_settings(keyword: str, line: str, place: str) -> Iterator[ConfigSetting]:
-    for before, path in _PATH.findall(line):
+def path_settings(keyword: str, line: str, place: str) -> Iterator[ConfigSetting]:
+    for before, path in PATH_VALUE.findall(line):
         if not _WITHOUT_FILE.match(before.lower()):
             yield ConfigSetting(before.lower() or keyword, path, place)
 
 
-def _included(pattern: str, hidden: Sequence[str]) -> list[str]:
+def _included(pattern: str, hidden_folders: Sequence[str]) -> list[str]:
     """Returns the files that an include means: those that match a pattern, or those in a folder."""
     folder, name = os.path.split(pattern)
-    if _inspect_path(folder, "", hidden).kind != FOLDER:
+    if inspect_path(folder, "", hidden_folders).kind != FOLDER:
         return []
-    if name and _inspect_path(pattern, "", hidden).kind != FOLDER:
+    if name and inspect_path(pattern, "", hidden_folders).kind != FOLDER:
         return sorted(glob.glob(f"{glob.escape(folder)}/{name}")) if "*" in name else [pattern]
     return sorted(glob.glob(f"{glob.escape(pattern)}/*.c*nf"))
 
-
-# Reduces the settings of a service to digests, by which nodes are compared. No value leaves the node.
 
 COMPARED_MAX = 3000
 _PER_NODE = ("*node_id", "*nodeid", "*server_id", "*node_name", "*nodename", "*hostname")
@@ -332,7 +332,7 @@ class ComparedFiles(NamedTuple):
 
 
 class SettingDigest(NamedTuple):
-    """A line of a configuration. `facts.node.applications.ComparedSetting` describes the fields."""
+    """A line of a configuration. `ComparedSetting` describes the fields."""
 
     name: str
     place: str
@@ -348,7 +348,7 @@ def short_digest(text: str) -> str:
 
 
 def digest_settings(
-    world: World, services: list[Any], hosts: list[str], hidden: list[str]
+    world: World, services: list[Any], hosts: list[str], hidden_folders: list[str]
 ) -> tuple[tuple[tuple[SettingDigest, ...], tuple[str, ...]], ...]:
     """Returns the settings in effect for each service, given as `ComparedFiles`, and the files that could
     not be read. `hosts` has the names of the cluster's nodes."""
@@ -359,14 +359,16 @@ def digest_settings(
     results = []
     for service in services:
         files: dict[str, bool] = {}
-        lines = _effective_lines(world, ComparedFiles(*service), hidden, files)
+        lines = _effective_lines(world, ComparedFiles(*service), hidden_folders, files)
         digests = []
         for name, value, place in lines[:COMPARED_MAX]:
             key = name.lower().replace("-", "_")
             keyword = "" if _NOT_SECRET.fullmatch(key) else key
             plain = redact_line(f"{keyword} {value}")
-            general = redact_line(f"{keyword} " + host.sub("<node>", _ADDRESS.sub("<ip>", value)))
-            addresses = tuple(short_digest(address.lower()) for address in _ADDRESS.findall(plain))
+            general = redact_line(f"{keyword} " + host.sub("<node>", IP_ADDRESS.sub("<ip>", value)))
+            addresses = tuple(
+                short_digest(address.lower()) for address in IP_ADDRESS.findall(plain)
+            )
             nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
             digests.append(
                 SettingDigest(
@@ -380,7 +382,7 @@ def digest_settings(
 
 
 def _effective_lines(
-    world: World, service: ComparedFiles, hidden: Sequence[str], files: dict[str, bool]
+    world: World, service: ComparedFiles, hidden_folders: Sequence[str], files: dict[str, bool]
 ) -> list[tuple[str, str, str]]:
     """Returns the name, the normalized value and the place of each setting that no later one overrides."""
     effective: dict[tuple[bool, str], tuple[str, str, str]] = {}
@@ -392,7 +394,7 @@ def _effective_lines(
     for path in paths:
         is_unit, sections = path in service.units, {"": ""}
         ignored = (*_PER_NODE, *(_UNIT_TEXTS if is_unit else service.per_node))
-        for line, place in _config_lines(world, path, hidden, files):
+        for line, place in config_lines(world, path, hidden_folders, files):
             file, match = place.rpartition(":")[0], _ASSIGNMENT.fullmatch(line)
             if line.startswith("["):
                 sections[file] = line.strip("[]").lower()
@@ -403,7 +405,7 @@ def _effective_lines(
             if key in service.also_reads and value.startswith("/") and value not in paths:
                 paths.append(value)
             forms = (key, f"{sections.get(file, '')}/{key}")
-            if _INCLUDE.fullmatch(key) or any(
+            if INCLUDE_KEYWORD.fullmatch(key) or any(
                 fnmatchcase(form, pattern) for form in forms for pattern in ignored
             ):
                 continue
@@ -415,13 +417,11 @@ def _effective_lines(
             if re.fullmatch(r"\d+[A-Za-z]{1,3}", value) or value.lower() in _SYNONYMS:
                 value = _SYNONYMS.get(value.lower(), value.lower())
             # nginx uses `server` both for a block and for a backend.
-            name += " {" * (match.group(2) == "{")
+            if match.group(2) == "{":
+                name += " {"
             effective[is_unit, place if repeats else key] = (name, value, place)
     return list(effective.values())
 
-
-# Finds the paths and accounts that a systemd unit names. Its command lines can have secrets, so only the
-# paths leave the node.
 
 UNIT_PROPERTIES = (
     "LoadState,MainPID,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"
@@ -429,7 +429,7 @@ UNIT_PROPERTIES = (
 )
 REQUIRED_BY_UNIT = ("program", "environmentfile", "workingdirectory")
 """The keywords of the paths without which systemd does not start a unit."""
-_COMMAND = re.compile(r"\{ path=(\S+) ; argv\[\]=\S+(.*?) ; ignore_errors=no")
+_EXEC_COMMAND = re.compile(r"\{ path=(\S+) ; argv\[\]=\S+(.*?) ; ignore_errors=no")
 _CONDITION = re.compile(r"(?m)^(?:Condition|Assert)(?:PathExists|PathIsDirectory|File\w+)=(/\S+)$")
 
 
@@ -499,8 +499,8 @@ def _unit_settings(
         return
     created = [f"/var/lib/{name}" for name in known.get("StateDirectory", "").split()]
     for key, value in properties:
-        place, command, found = f"{key} of {unit}", _COMMAND.match(value), []
-        if key in ("User", "Group") and _ACCOUNT.fullmatch(value):
+        place, command, found = f"{key} of {unit}", _EXEC_COMMAND.match(value), []
+        if key in ("User", "Group") and ACCOUNT_NAME.fullmatch(value):
             # With DynamicUser, systemd creates the account itself.
             if known.get("DynamicUser") != "yes":
                 found = [ConfigSetting(key.lower(), value, place)]
@@ -512,20 +512,16 @@ def _unit_settings(
             # A path in the arguments of ExecStartPre need not exist, as that command may create it.
             arguments = command.group(2) if key == "ExecStart" else ""
             found = [ConfigSetting("program", command.group(1), place)]
-            found += _path_settings("argument", arguments, place)
+            found += path_settings("argument", arguments, place)
         elif key in ("FragmentPath", "DropInPaths"):
             texts = (world.read(path, CONFIG_BYTES) for path in value.split())
             text = b"\n".join(data for data in texts if isinstance(data, bytes))
-            paths = filter(_PATH.fullmatch, _CONDITION.findall(text.decode("utf-8", "replace")))
+            paths = filter(
+                PATH_VALUE.fullmatch, _CONDITION.findall(text.decode("utf-8", "replace"))
+            )
             found = [ConfigSetting("condition", path, f"a condition of {unit}") for path in paths]
         yield from (setting for setting in found if not is_below(setting.value, created))
 
-
-# Runs a service's test of its configuration in a sandbox. Such tests are not read-only: `nginx -t` creates
-# files and binds ports, and a configuration can load modules.
-#
-# The sandbox has its own mounts, network, processes and IPC. Its files are overlays whose changes stay in
-# memory. Overlays also cut off the node's unix sockets. Root has no capability there to undo any of this.
 
 TEST_TIMEOUT = 5
 SYSTEM_MOUNTS = "/ /etc /opt /run /srv /usr /usr/local /var /var/cache /var/lib".split()
@@ -560,7 +556,7 @@ class ConfigTest(NamedTuple):
 
 
 def run_isolated(
-    world: World, command: list[str], user: str, hidden: list[str]
+    world: World, command: list[str], user: str, hidden_folders: list[str]
 ) -> ConfigTest | Unknown:
     """Runs a command in the sandbox, as a user or else as root. Without a sandbox, it does not run."""
     if not world.root:
@@ -583,9 +579,11 @@ def run_isolated(
             raise OSError(f"{name} failed: {os.strerror(ctypes.get_errno())}")
 
     mounts = {line.split()[1] for line in table.decode("utf-8", "replace").splitlines()}
-    layers = [path for path in SYSTEM_MOUNTS if path in mounts and not is_below(path, hidden)]
-    absent = [*hidden, *sorted(mounts.difference(layers, ["/var/log"]))]
-    enter = partial(_enter_sandbox, call, layers, _log_folders(absent), _account(user))
+    layers = [
+        path for path in SYSTEM_MOUNTS if path in mounts and not is_below(path, hidden_folders)
+    ]
+    absent = [*hidden_folders, *sorted(mounts.difference(layers, ["/var/log"]))]
+    enter = partial(_enter_sandbox, call, layers, _log_folders(absent), user_and_group_ids(user))
     result = run_program(tuple(command), TEST_TIMEOUT, enter)
     if isinstance(result, Unknown):
         # A slow test says nothing about the rest of the node.
@@ -599,17 +597,17 @@ def run_isolated(
     lines = [
         line.strip() for line in output.splitlines() if line.strip() and not _NOISE.search(line)
     ]
-    errors = tuple(_masked(world, line, hidden)[:400] for line in lines[:ERROR_LINES_MAX])
+    errors = tuple(_masked(world, line, hidden_folders)[:400] for line in lines[:ERROR_LINES_MAX])
     return ConfigTest(result.code, errors if result.code else (), tuple(absent))
 
 
-def _masked(world: World, error: str, hidden: Sequence[str]) -> str:
+def _masked(world: World, error: str, hidden_folders: Sequence[str]) -> str:
     """Returns an error message without secrets. If the message refers to a line of a file that has a secret,
     its quoted texts are masked too, as each may be a part of that secret."""
     place = re.search(r"(/[\w./+-]+)(?::|\" line )(\d{1,6})|line (\d{1,6}) of (/[\w./+-]+)", error)
     if place:
         path, number = place.group(1) or place.group(4), int(place.group(2) or place.group(3))
-        is_file = _inspect_path(path, "", hidden).kind == FILE
+        is_file = inspect_path(path, "", hidden_folders).kind == FILE
         data = world.read(path, CONFIG_BYTES) if is_file else b""
         lines = (
             b"" if isinstance(data, Unknown) else b"".join(data.split(b"\n")[number - 1 : number])
@@ -658,9 +656,12 @@ def _enter_sandbox(
         _build_root(call, layers, logs)
         for capability in range(64):
             if capability not in _KEPT_CAPABILITIES:
-                # The kernel rejects the numbers that it does not have, which are above 36.
-                with suppress(*[OSError] * (capability > 36)):
+                try:
                     call("prctl", _DROP_CAPABILITY, capability, 0, 0, 0)
+                except OSError:
+                    # The kernel rejects the numbers that it does not have, which are above 36.
+                    if capability <= 36:
+                        raise
         call("prctl", _NO_NEW_PRIVILEGES, 1, 0, 0, 0)
         os.setgroups(ids[1])
         os.setgid(ids[1][0])
@@ -718,7 +719,10 @@ def _build_root(call: Any, layers: list[str], logs: list[tuple[str, os.stat_resu
     os.chdir("/")
     for number, stream in enumerate(("stdin", "stdout", "stderr")):
         os.symlink(f"/proc/self/fd/{number}", f"/dev/{stream}")
-    for folder in ("/tmp", "/dev/shm", "/run/lock", *["/var/log"] * bool(logs)):
+    emptied = ["/tmp", "/dev/shm", "/run/lock"]
+    if logs:
+        emptied.append("/var/log")
+    for folder in emptied:
         os.makedirs(folder, exist_ok=True)
         call("mount", "tmpfs", folder, "tmpfs", flags, "size=16m")
     for folder, info in logs:
@@ -745,4 +749,4 @@ TAKEOVER_TASKS = (
     read_units,
     run_isolated,
 )
-"""The functions of this module that the agent on a remote node may be asked to run."""
+"""The tasks that find out whether a service could start on a node, without starting it."""

@@ -1,7 +1,9 @@
-"""Probes for the logs of the daemons, for what failed actions logged, and for discarded CIBs.
+"""Declares the probes that read logs, and what else shows earlier failures.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `daemon_events` finds the events in the logs of the cluster's daemons, and `journald` where the journal
+  is stored.
+* `failed_actions` adds to the state of the cluster what the logs say about the actions that failed here.
+* `discarded` looks for configurations that Pacemaker has discarded."""
 
 from __future__ import annotations
 
@@ -13,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.probe.configuration import decode_lines, read_cib, read_corosync_conf
 from hadoctor.collect.probe.corosync import running_map
-from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.gather import Probe, optional, without_gaps
 from hadoctor.collect.probe.identity import running_daemons, runs_systemd
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.query import running_programs
@@ -52,7 +54,6 @@ from hadoctor.target import DEFAULTS
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.services import ServiceEntry
 
-# The events in the logs of the cluster's daemons, and where the journal is stored.
 
 HOUR = 3600.0
 LOG_LINES, EARLIER_LINES = 5000, 500
@@ -87,7 +88,6 @@ def read_log(world: World) -> Log | Unknown:
         for event in read_events(origin, excerpt.records, excerpt.zone)
     ]
     fact = build_log(world, fact, all_events, [origin for origin, _ in excerpts])
-    # `cut` says that a part of a log was not read because of its size.
     return fact._replace(
         events=_latest_events(fact.events), cut=any(excerpt.cut for _, excerpt in excerpts)
     )
@@ -129,7 +129,6 @@ def empty_log(world: World) -> Log:
 
 def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt | Unknown]]:
     """Yields the name of each log, with an excerpt from it or the reason why it cannot be read."""
-    # `clues("node")` returns the search texts that select the log lines needed to diagnose a node.
     # The times are whole seconds because they become part of a command line, by which a recorded answer is
     # looked up.
     begin, since, wanted = int(period.now - LOOKBACK_SECONDS), int(period.since), clues("node")
@@ -143,7 +142,8 @@ def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt |
                 recent = recent._replace(records=earlier.records + recent.records)
         yield "journalctl", recent
     yield from (
-        (path, world.on_node(read_log_file, path, begin, wanted)) for path in _log_paths(world)
+        (path, world.on_node(read_log_file, path, begin, wanted))
+        for path in daemon_log_paths(world)
     )
 
 
@@ -152,11 +152,12 @@ def _latest_events(all_events: Sequence[Event]) -> tuple[Event, ...]:
     kept = []
     for event in all_events:
         remaining[event.kind, event.origin] -= 1
-        kept += [event] if remaining[event.kind, event.origin] < EVENTS_PER_KIND_MAX else []
+        if remaining[event.kind, event.origin] < EVENTS_PER_KIND_MAX:
+            kept.append(event)
     return tuple(kept)
 
 
-def _log_paths(world: World) -> list[str]:
+def daemon_log_paths(world: World) -> list[str]:
     from hadoctor.model.corosync import logfiles, logs_to
 
     conf = read_corosync_conf(world)
@@ -175,10 +176,9 @@ def log_storage(world: World) -> LogStorage | Unknown:
     storage = LogStorage()
     folder = f"{JOURNALD}.d"
     names = world.names(folder)
-    paths = [
-        JOURNALD,
-        *(f"{folder}/{name}" for name in (() if isinstance(names, Unknown) else names)),
-    ]
+    paths = [JOURNALD]
+    if not isinstance(names, Unknown):
+        paths += [f"{folder}/{name}" for name in names]
     for path in paths:
         for line in decode_lines(world.read(path, 65536)):
             setting = re.match(r"\s*Storage\s*=\s*(\w+)", line)
@@ -191,12 +191,14 @@ def log_storage(world: World) -> LogStorage | Unknown:
         folder=not isinstance(world.stat("/var/log/journal"), Unknown),
         other=(
             *(() if isinstance(syslog_daemons, Unknown) else sorted(syslog_daemons)),
-            *(path for path in _log_paths(world) if not isinstance(world.stat(path), Unknown)),
+            *(
+                path
+                for path in daemon_log_paths(world)
+                if not isinstance(world.stat(path), Unknown)
+            ),
         ),
     )
 
-
-# The state of the cluster, with what the logs of this node say about the actions that failed here.
 
 SLOW_SECONDS = 10
 """The logs about a pending action are read once it has run for this long."""
@@ -209,8 +211,6 @@ def cluster_state(world: World) -> ClusterState | Unknown:
     if isinstance(state, Unknown):
         return state
     slow = [operation for operation in state.operations if operation.seconds >= SLOW_SECONDS]
-    # `unfit` are the errors of first probes, such as "not installed", which Pacemaker does not count as
-    # failures.
     if not (state.failures or state.unfit or slow):
         return state
     node = own_name(without_gaps(world), state)
@@ -226,7 +226,6 @@ def _with_errors_so_far(
 ) -> dict[Operation, Operation]:
     """Maps each pending action whose service has logged an error to a copy with those log lines. Some agents
     keep waiting until their timeout although the service has already given up."""
-    # `noticed=False` means that Pacemaker has no result for the action yet.
     actions = [
         FailedAction(
             without_instance_number(operation.resource),
@@ -256,14 +255,6 @@ def own_name(world: World, state: ClusterState) -> str:
     """Returns Pacemaker's name for this node; empty if it is not known."""
     cmap = running_map(world)
     return "" if isinstance(cmap, Unknown) else state.name_of(cmap.local_nodeid) or ""
-
-
-def without_gaps(world: World) -> World:
-    """Returns a world for queries that only add details. If one of them fails, the fact is neither unknown
-    nor recorded as incomplete."""
-    for kind in Missing:
-        world = expecting(world, kind)
-    return world
 
 
 def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterState:
@@ -336,8 +327,6 @@ def service_logs(service: ServiceEntry, mounts: Mounts | Unknown) -> ServiceLogs
     )
 
 
-# Looks for configurations that Pacemaker has discarded.
-
 DISCARDED_PREFIX = "cib.auto."
 """The start of the names that Pacemaker gives to discarded files. Six random characters follow."""
 DISCARDED_MAX = 4
@@ -381,11 +370,9 @@ PROBES = (
     Probe(ClusterState, "state of the cluster", cluster_state),
     Probe(DiscardedCibs, "discarded configurations", discarded_cibs),
 )
-"""The probes that `gather` runs."""
 
 
 READS = (
     r"journalctl -o json --output-fields=\S+ --no-pager -q -r -n \d+( --(since|until)=@\d+)+( \w+=\S+| \+)+",
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -24,8 +24,8 @@ except ImportError:
 
 
 class Machine(System):
-    """The local machine. With `one_look`, it lists the processes only once, when it is created, and all
-    probes get that list. Otherwise each query lists them again."""
+    """The local machine. If it lists the processes only once, when it is created, all probes get that list.
+    Otherwise each query lists them again."""
 
     def __init__(self, *, one_look: bool = False) -> None:
         super().__init__()

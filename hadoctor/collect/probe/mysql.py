@@ -1,5 +1,5 @@
-"""Asks a MySQL or MariaDB replica for its status. This runs on the node itself, like the functions in
-`tasks`, so that the password stays there. It also runs under Python 3.6."""
+"""Asks a MySQL or MariaDB replica for its status. This runs on the node itself, also under Python 3.6, so
+that the password stays there."""
 
 from __future__ import annotations
 

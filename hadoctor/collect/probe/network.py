@@ -1,7 +1,9 @@
-"""Probes for what may lose packets on this host: interfaces, connection tracking, IPsec, queues, sockets
-and Google's guest agent.
+"""Declares the probes for what may lose packets on this host.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `interface_errors` reads the error counters of the cluster's interfaces, and their bonds.
+* `packet_drops` asks connection tracking, IPsec and traffic control.
+* `udp` lists the UDP sockets.
+* `google_cloud` finds the routes of Google's guest agent."""
 
 from __future__ import annotations
 
@@ -31,8 +33,6 @@ from hadoctor.facts.node.network import (
     UdpSocket,
 )
 from hadoctor.model.distributions import GUEST_AGENT_FILE
-
-# Error counters of the cluster's interfaces, read twice, and the bonds below them.
 
 INTERFACES_FOLDER = "/sys/class/net"
 BONDING = "/proc/net/bonding"
@@ -157,8 +157,6 @@ def read_bond(text: list[str]) -> tuple[Port, ...]:
     return tuple(ports)
 
 
-# How full the kernel's table of connections is.
-
 CONNTRACK_FILES = (
     "/proc/sys/net/netfilter/nf_conntrack_count",
     "/proc/sys/net/netfilter/nf_conntrack_max",
@@ -177,8 +175,6 @@ def conntrack(world: World) -> Conntrack | Unknown:
     return Conntrack(*numbers)
 
 
-# Asks the kernel whether IPsec drops packets. Reads only the policies: the states contain keys.
-
 XFRM_STATISTICS = "/proc/net/xfrm_stat"
 XFRM_COUNTERS = {
     ("in", True): "XfrmInPolBlock",
@@ -194,6 +190,7 @@ _POLICY = re.compile(r"src (\S+) dst (\S+) (?:proto (\S+))?.*\bdir (in|out) (.*)
 
 
 def ipsec(world: World) -> Ipsec | Unknown:
+    """Returns the IPsec policies that drop packets. The states are not read, as they contain keys."""
     result = run_checked(world, "ip", "-o", "xfrm", "policy", required_text="src ")
     if isinstance(result, Unknown):
         return result
@@ -233,8 +230,6 @@ def _ipsec_counters(world: World) -> dict[str, int]:
     return {match[1]: int(match[2]) for match in matches if match}
 
 
-# Asks the kernel's traffic control what it does to outgoing packets.
-
 _QDISC = re.compile(r"^qdisc (netem|blackhole|tbf) \S+ dev (\S+) (root|parent [\da-f:]+)(.*)", re.M)
 _EFFECT = re.compile(r" (?:delay|loss|corrupt|rate) \S+")
 _HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
@@ -254,8 +249,6 @@ def read_qdiscs(output: str) -> Qdiscs:
     )
     return Qdiscs(tuple(queue for queue in queues if not _HARMLESS.fullmatch(queue.effect)))
 
-
-# UDP ports in use, with their processes.
 
 _SOCKET_PROCESS = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
@@ -292,8 +285,6 @@ def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
                 int(process[2]) if process else 0,
             )
 
-
-# The guest agent of Google Cloud, from its files and the kernel. The metadata server is not asked.
 
 GUEST_AGENT_PROGRAMS = ("/usr/bin/google_guest_agent", "/usr/bin/google_guest_agent_manager")
 GUEST_AGENT_ROUTES = "ip -4 route show table local proto 66"
@@ -343,9 +334,6 @@ PROBES = (
     Probe(Sockets, "sockets", sockets, in_bundle=True),
     Probe(GuestAgent, "guest agent", guest_agent),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle; a function there
-makes a query that the bundle must be able to answer. A probe with `waits` spends time waiting, and so is
-started first."""
 
 
 READS = (
@@ -356,6 +344,4 @@ READS = (
     Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), is_plain_text=True),
     GUEST_AGENT_ROUTES,
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded. A `Recorded` entry is a command whose output support
-bundles contain: its line, a text that valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

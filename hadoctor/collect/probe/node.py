@@ -49,7 +49,7 @@ class ProbedNode(NamedTuple):
 
 
 def all_probes(*, sending: bool = False) -> Iterator[Probe]:
-    """Returns the declared probes; those that send packets only with `sending`. If two probes find the same
+    """Returns the declared probes; the intrusive ones only on request. If two probes find the same
     kind of fact, the later one replaces the other."""
     return iter(
         {probe.kind: probe for probe in declared("PROBES") if sending or not probe.sends}.values()
@@ -128,7 +128,7 @@ def probe_configurations(world: World, *others: Probe) -> NodeSnapshot:
 
 
 def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
-    """Yields the probes, each bound to its watched world. The probes with `waits`, which must come first,
+    """Yields the probes, each bound to its watched world. The probes that pause must come first. They
     get a head start: the others are held back until those have made their first reading, for at most
     HEAD_START.
 
@@ -143,8 +143,7 @@ def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
 
 
 def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) -> Gaps:
-    """Returns the fact `Gaps`, which names a failed query for each fact that is incomplete. A watched world
-    lists its failed queries in `needed`, or in `gaps` if the probe could do without them."""
+    """Returns the fact `Gaps`, which names a failed query for each fact that is incomplete."""
     by_fact = {}
     for probe, world in watched.items():
         fact = facts[probe.kind]
@@ -161,14 +160,11 @@ def _host_name(world: World) -> str:
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
-# The further questions of `diagnose --wait` and `plan --stop`. An ordinary diagnosis skips them.
-
-
 def with_settled_state(
     world: World, node: NodeSnapshot, *, for_planned_work: bool = True
 ) -> NodeSnapshot:
     """Returns the node with what its databases say about their replicas now. For planned work, MySQL is asked
-    too, and the cluster counts as `at_work` unless its controller says that it is idle."""
+    too, and the cluster counts as in transition unless its controller says that it is idle."""
     from hadoctor.collect.probe.replicas import with_planned_work, with_requirements
     from hadoctor.facts.node.replication import ReplicaReports
 
@@ -192,8 +188,6 @@ def _with_controller(cluster: ClusterState, world: World) -> ClusterState:
     # A transition may have ended since the state was read.
     return recheck_state(world, cluster._replace(at_work=not is_idle), cluster)
 
-
-# Whether a node shows enough trouble to follow its packets, or to ask what has changed.
 
 _HIDDEN_SETTING = re.compile(
     rb'<rsc_location [^>]*?id="cli-[^>]*(?:/>|>(?:(?!date_expression)[\s\S]){0,2000}?</rsc_location>)'
@@ -252,7 +246,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     running = running if isinstance(running, RunningMap) else RunningMap({})
     listed = {node.nodeid for node in running.nodes if node.nodeid}
     token = parse_unsigned(running.keys.get("runtime.config.totem.token"))
-    # `rings` has corosync 2's fault flags. A token is late after half of its timeout, if that is known.
+    # A token is late after half of its timeout, if that is known.
     return (
         (bool(listed) and listed != running.member_ids)
         or any(running.rings.values())
@@ -263,7 +257,6 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
 
 def _is_unhealthy(cluster: ClusterState) -> bool:
     return (
-        # `unfit` are the errors of first probes, such as "not installed".
         bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
         or any(
             not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes
@@ -274,7 +267,6 @@ def _is_unhealthy(cluster: ClusterState) -> bool:
 
 def _has_symptoms(log: Log) -> bool:
     return any(
-        # `kind.least` is the minimum number of messages that makes this kind of symptom a problem.
         (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.least
         for symptom in log.symptoms
     )

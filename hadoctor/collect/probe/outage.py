@@ -1,7 +1,9 @@
 """Finds out what clustered services listen on, and how long they are silent in a drill, which is a
 failover test that puts a node on standby and brings it back.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `services` is the probe for the services that run on this node.
+* `pollers` measures how long an address or a port does not answer.
+* `meter` chooses the addresses and ports of a drill, and reports their outages."""
 
 from __future__ import annotations
 
@@ -21,13 +23,12 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import read_cib
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, optional, without_gaps
 from hadoctor.collect.probe.log import (
     own_name,
     present_stamp,
     read_actions,
     service_logs,
-    without_gaps,
 )
 from hadoctor.collect.probe.logins import redis_paths
 from hadoctor.collect.probe.pacemaker import query_cluster
@@ -53,8 +54,6 @@ from hadoctor.model.pacemaker.services import (
 )
 from hadoctor.target import DEFAULTS
 
-# The units, processes and sockets of the services that Pacemaker considers running on this node.
-
 SERVICES_MAX = 100
 SETTLE_SECONDS = 5.0
 """A service may refuse clients for this long after its start, as a proxy does until it has checked its
@@ -73,7 +72,6 @@ def running_services(world: World) -> RunningServices | Unknown:
         if instance.agent.startswith("systemd:") or catalogue_entry(instance.agent)
         if instance.managed and not (instance.is_in_transition or instance.failed)
     ]
-    # `at_work` means that the cluster is still starting or stopping resources.
     if not candidates or state.at_work or state.maintenance:
         return RunningServices()
     name, cib = own_name(world, state), read_cib(world)
@@ -157,12 +155,11 @@ def _has_usual_program(entry: ServiceEntry) -> bool:
 
 
 def _with_log(world: World, service: RunningService) -> RunningService:
-    # `noticed=False`: the service is down, but no monitor has failed yet.
+    # The service is down, but no monitor has failed yet.
     action = FailedAction(service.resource, "monitor", noticed=False)
     for log in read_actions(optional(world), [(action, present_stamp(world))]):
         if log.lines:
             lines = tuple(line.text for line in log.lines)
-            # `ending` says whether the service was stopped or has crashed, if the log shows that.
             return service._replace(logged=lines, log=log.lines[0].origin, ending=log.ending)
     return service
 
@@ -195,14 +192,7 @@ def _ask_redis(world: World, resource: Resource, entry: ServiceEntry) -> str:
 
 
 PROBES = (Probe(RunningServices, "running services", running_services),)
-"""The probes that `gather` runs."""
 
-
-# Measures how long an address or a port does not answer: sends 20 requests per second, and takes the longest
-# silence between replies.
-#
-# Counting the replies to single requests would be wrong: while no host has the address, the kernel queues
-# requests, and all of them are answered late.
 
 REQUEST_INTERVAL = 0.05
 """Seconds between requests."""
@@ -365,8 +355,6 @@ def longest_silence(
     return Silence(longest, max(request_gaps, default=REQUEST_INTERVAL), ended)
 
 
-# What a drill measures: the floating IPs, and the ports of the services at them.
-
 WARM_UP = 0.5
 """Seconds of requests before the drill begins. Only the addresses and ports that reply then are measured."""
 LISTEN_DELAY = 10.0
@@ -459,8 +447,10 @@ def service_ports(
 
 def configured_ports(world: World, entry: ServiceEntry) -> list[int]:
     """Returns the ports in the `listen` and `bind` settings of a service's configuration files."""
+    if not entry.processes:
+        return []
     paths: list[str] = []
-    for pattern in (*entry.config, *entry.includes) if entry.processes else ():
+    for pattern in (*entry.config, *entry.includes):
         folder, _, name = pattern.rpartition("/")
         names = world.names(folder) if "*" in name else (name,)
         names = () if isinstance(names, Unknown) else names
@@ -524,13 +514,13 @@ class OutageMeter:
                 )
                 why = "" if away or back else mute
                 gap = gap._replace(
-                    away=away, back=back, seen_from=_sender(local, *holders), why=why
+                    away=away, back=back, seen_from=_describe_sender(local, *holders), why=why
                 )
             if holders[0]:
                 yield gap
 
 
-def _sender(local: str, before: str, during: str) -> str:
+def _describe_sender(local: str, before: str, during: str) -> str:
     if before == local != during:
         return f"{local}, which held it before, so this is the gap seen from inside"
     if during == local != before:

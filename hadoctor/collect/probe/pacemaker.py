@@ -1,6 +1,4 @@
-"""Asks Pacemaker for the state of the cluster.
-
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+"""Asks Pacemaker for the state of the cluster, and whether it is idle."""
 
 from __future__ import annotations
 
@@ -57,7 +55,6 @@ def query_cluster(world: World) -> ClusterState | Unknown:
     state = _run_crm_mon(world)
     if isinstance(state, Unknown):
         return state
-    # `at_work` means that the cluster is still acting, so that stopped resources may be about to start.
     return state._replace(
         at_work=_is_in_transition(optional(world), state), starting=is_starting(world, state)
     )
@@ -176,7 +173,7 @@ def read_cluster(root: Element) -> ClusterState | None:
         ),
         pending=tuple(dict.fromkeys(operation.resource for operation in operations)),
         operations=operations,
-        unfit=tuple(dict.fromkeys(_unfit_probes(by_tag.get("node_history")))),
+        unfit=tuple(dict.fromkeys(_failed_probes(by_tag.get("node_history")))),
         attributes=relevant_attributes(
             Attribute(node.get("name") or "", pair.get("name") or "", pair.get("value") or "")
             for node in _children(by_tag.get("node_attributes"), "node")
@@ -207,8 +204,8 @@ def seconds_between(*times: str | None) -> int | None:
     return int((end - start).total_seconds())
 
 
-def _unfit_probes(history: Element | None) -> Iterator[Failure]:
-    """Yields the probes whose result shows that a node is unfit to run the resource; see UNFIT_CODES."""
+def _failed_probes(history: Element | None) -> Iterator[Failure]:
+    """Yields the probes whose result shows that a node cannot run the resource."""
     for node in _children(history, "node"):
         for resource in node.all("resource_history"):
             for operation in resource.all("operation_history"):
@@ -319,13 +316,11 @@ def _fail_counts(history: Element | None, now: str | None) -> Iterator[FailCount
                 )
 
 
-# Whether the cluster is idle. Drills and repairs only change an idle cluster.
-
 IDLE = "S_IDLE"
 
 
 def reasons_not_ready(cluster: ClusterState, controller: str) -> Iterator[str]:
-    """Yields the reasons why the cluster must not be changed now.
+    """Yields the reasons why a drill or a repair must not change the cluster now.
 
     `controller` is the result of `dc_state`. The caller decides what to do if that is unknown."""
     if not cluster.dc:
@@ -346,6 +341,4 @@ READS = (
     "crmadmin --status .+",
     Recorded("cibadmin --query", "</cib>", ("cibadmin_-Q",)),
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists. A `Recorded` entry is a command whose output support bundles contain: its line, a text that
-valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

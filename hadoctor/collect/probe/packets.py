@@ -119,9 +119,6 @@ def _receive_arp_answers(interface: str, sock: socket.socket) -> Iterator[ArpAns
                 yield ArpAnswer(socket.inet_ntoa(data[14:18]), interface, mac)
 
 
-# Measures one path with ICMP echo requests. A healthy path costs 21 packets and 0.2 s. More follow only if
-# some are lost, at most 150.
-
 SMALL_PING = 104
 """The size of a small ping in bytes, with the headers."""
 FIRST_PINGS, PACED_PINGS, BURST_PINGS = 20, 40, 30
@@ -319,11 +316,11 @@ def _count_loss(echo: EchoSocket) -> tuple[list[int], bool]:
     if not echo.wait(paced + burst) or len(burst) < BURST_PINGS:
         return [], True
     paced_answers, burst_answers = echo.answered(paced), echo.answered(burst)
-    # A rate limit would answer `by_limit` pings of the burst. It is suspected if not many more were
-    # answered, or if the burst's share of answers is below 40% of the slow series' share.
-    by_limit = paced_answers * (end - middle) / (middle - start)
+    # A rate limit is suspected if the burst got not many more answers than such a limit would give, or if
+    # the burst's share of answers is below 40% of the slow series' share.
+    answers_under_limit = paced_answers * (end - middle) / (middle - start)
     if (
-        burst_answers <= 2 * by_limit + 2
+        burst_answers <= 2 * answers_under_limit + 2
         or burst_answers / BURST_PINGS < 0.4 * paced_answers / PACED_PINGS
     ):
         return paced, True
@@ -342,7 +339,8 @@ def _search_largest_packet(echo: EchoSocket, path: Ping) -> Ping:
         )
         # The first round also repeats the full size three times, in case the first large ping was lost by
         # chance.
-        sizes += [] if turn else [high] * 3
+        if turn == 0:
+            sizes += [high] * 3
         numbers = echo.send([*sizes, SMALL_PING]) if sizes else []
         if len(numbers) <= len(sizes) or not echo.wait(numbers) or not echo.answered(numbers[-1:]):
             break

@@ -1,6 +1,7 @@
-"""Probes that measure the paths to the other nodes, and trace corosync's packets.
+"""Declares the probes that measure the paths to the other nodes, and trace corosync's packets.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `paths` sends pings and ARP probes.
+* `tracing` follows corosync's packets through this node."""
 
 from __future__ import annotations
 
@@ -29,8 +30,6 @@ from hadoctor.facts.node.pings import ArpAnswers, Ping, Pings
 from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.node.traffic import Exchange, Traffic
 from hadoctor.model.address import Literal, parse
-
-# Measures the paths to the other nodes, and asks who has the addresses of the nodelist.
 
 PATHS_MAX = 31 * 8
 """Enough for 32 nodes with 8 links."""
@@ -97,8 +96,6 @@ def pings(world: World) -> Pings | Unknown:
     )
 
 
-# Asks whether another host has a floating IPv4 address of this node.
-
 ARP_ADDRESSES_MAX = 32
 
 
@@ -126,8 +123,6 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
     return ArpAnswers(replies.answers) if replies.interfaces else Unknown("ARP probes need root")
 
 
-# Follows corosync's packets through this node, once there is a sign that some get lost.
-
 BRIEF_CAPTURE = 0.3
 """Seconds to listen on a healthy node. An idle ring sends to its multicast address every 0.2 s."""
 CAPTURE_MIN, CAPTURE_MAX = 1.5, 2.1
@@ -135,7 +130,7 @@ CAPTURE_MIN, CAPTURE_MAX = 1.5, 2.1
 pings in that time."""
 PEERS_MAX = 31 * 8
 KNET_STATISTICS = (*STATISTICS[:3], "stats.knet.node")
-"""The command for knet's counters. It differs from STATISTICS so that `gather.SharedAnswers` does not
+"""The command for knet's counters. It differs from STATISTICS so that `SharedAnswers` does not
 answer it with another probe's result: its readings must come right before and after the capture."""
 UNRESOLVED_NEIGHBOURS = ("ip", "neigh", "show", "nud", "failed", "nud", "incomplete")
 PROC_NET_FILES = ("snmp", "netstat", "snmp6", "udp", "udp6")
@@ -166,8 +161,7 @@ def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
     if not is_ring_troubled(
         {RunningMap: cmap, Ring: read_ring(statistics), KnetLinks: read_links(statistics)}
     ):
-        # With multicast (`cmap.multicast_address`), other clusters may send to the same address, so the probe
-        # always listens.
+        # With multicast, other clusters may send to the same address, so the probe always listens.
         wanted = world.root and (always_listen or cmap.multicast_address)
         brief = world.listen([], ports, BRIEF_CAPTURE) if wanted else Traffic().capture
         world.pause(min(SAMPLE_INTERVAL, max(0.0, due - world.now())))
@@ -185,35 +179,39 @@ def _have_losses_grown(*states: str | Unknown) -> bool:
 def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic | Unknown:
     """Captures corosync's packets, and compares the counters of knet and the kernel before and after
     that."""
-    optional_world = optional(world)
+    tolerant_world = optional(world)
     # A little more than two of knet's ping intervals.
     seconds = min(CAPTURE_MAX, max(CAPTURE_MIN, 2.2 * cmap.ping_interval(0)))
     peers, links, errors = (
-        _peer_addresses(optional_world, cmap),
-        _link_counters(optional_world, cmap),
-        _error_counters(optional_world, ports),
+        _peer_addresses(tolerant_world, cmap),
+        _link_counters(tolerant_world, cmap),
+        _error_counters(tolerant_world, ports),
     )
     capture = world.listen(peers, ports, seconds)
     if isinstance(capture, Unknown):
         return capture
-    increase = counter_increases(errors, _error_counters(optional_world, ports))
-    # For each node and link: the pings that knet has sent, all pings and answers that it has received, and
-    # the answers alone. `heard` counts the peer's pings, and `pongs` its answers to ours.
+    increase = counter_increases(errors, _error_counters(tolerant_world, ports))
     exchanges = tuple(
-        Exchange(*key, new.pings - old.pings, new.heard - old.heard + answers, answers)
-        for key, new in _link_counters(optional_world, cmap).items()
-        if (old := links.get(key)) and (answers := new.pongs - old.pongs) >= 0
+        Exchange(
+            nodeid,
+            link,
+            sent=new.pings - old.pings,
+            accepted=new.heard - old.heard + answers,
+            answered=answers,
+        )
+        for (nodeid, link), new in _link_counters(tolerant_world, cmap).items()
+        if (old := links.get((nodeid, link))) and (answers := new.pongs - old.pongs) >= 0
     )
-    policies = optional_world.run("ip", "-o", "xfrm", "policy")
+    policies = tolerant_world.run("ip", "-o", "xfrm", "policy")
     no_ipsec = isinstance(policies, CommandResult) and "tmpl" not in policies.out
     new_errors = {name: count for name, count in increase.items() if count}
     return Traffic(
         capture,
         exchanges,
         new_errors,
-        True,
-        not no_ipsec,
-        _unresolved_addresses(optional_world, peers),
+        followed=True,
+        encrypted=not no_ipsec,
+        unresolved=_unresolved_addresses(tolerant_world, peers),
     )
 
 
@@ -250,7 +248,7 @@ def _link_counters(world: World, cmap: RunningMap) -> dict[tuple[int, int], Link
         world.run(*KNET_STATISTICS, limit=1.0) if cmap.keys and cmap.transport == "knet" else None
     )
     knet = read_links(result.out) if isinstance(result, CommandResult) else None
-    return {(link.nodeid, link.link): link for link in (knet.links if knet else ())}
+    return {(link.nodeid, link.link): link for link in knet.links} if knet else {}
 
 
 def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
@@ -285,16 +283,13 @@ PROBES = (
     Probe(Pings, "pings", pings, waits=True, sends=True),
     Probe(ArpAnswers, "arp", arp_answers, waits=True, sends=True),
     Probe(Traffic, "packets", traffic, waits=True),
+    # If intrusive probes are allowed, this one replaces the one before it.
     Probe(Traffic, "packets", partial(traffic, always_listen=True), waits=True, sends=True),
 )
-"""The probes that `gather` runs. A probe with `waits` spends time waiting, and so is started first. A probe
-with `sends` sends packets or runs tests, and so needs --probe, --all or --on. The last probe then replaces
-the one before it."""
 
 
 READS = (
     " ".join(KNET_STATISTICS),
     " ".join(UNRESOLVED_NEIGHBOURS),
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists."""
+"""The commands and files that these probes may read: see `declarations`."""

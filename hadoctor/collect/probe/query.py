@@ -1,4 +1,4 @@
-"""Helpers for probes: the output of commands, counters, processes and drop-in files."""
+"""Runs a command for a probe, and returns its output or the reason why it failed."""
 
 from __future__ import annotations
 
@@ -20,8 +20,6 @@ from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
-
-# Runs a command, and returns its output or the reason why it failed.
 
 BUSY_MESSAGES = ("TRY_AGAIN", "error 6", "timed out")
 """What corosync's tools print when the daemon runs but is not ready."""
@@ -83,9 +81,6 @@ def field_value(output: str | None, name: str) -> str:
     return match[1].strip() if match else ""
 
 
-# Reads the XML output of Pacemaker's tools (--output-as=xml).
-
-
 # The cache pays off because most nodes give the same answers, and crm_mon is asked three times on each.
 @lru_cache(maxsize=8)
 def parse_xml_output(command: str, text: str) -> Element | None:
@@ -116,8 +111,6 @@ def element_text(element: Element) -> str:
     inside = element.source.data[element.head_end : element.end].partition(b"<")[0]
     return unescape(inside.decode("utf-8", "replace")).strip()
 
-
-# Reads counters twice: only those that increase show a current problem.
 
 T = TypeVar("T")
 Number = TypeVar("Number", int, float)
@@ -150,9 +143,6 @@ def counter_increases(before: dict[str, Number], after: dict[str, Number]) -> di
     }
 
 
-# Finds running programs on this node.
-
-
 def running_programs(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
     """Returns the first process of each of these programs that is running, by name."""
     full_names = {name[:PROCESS_NAME_MAX]: name for name in names}
@@ -162,20 +152,20 @@ def running_programs(world: World, names: Iterable[str]) -> dict[str, ProcessInf
     return {full_names[process.name]: process for process in reversed(processes)}
 
 
-# Files from several folders, in the way that systemd and kmod read them: sorted by name, and a
-# file hides those with the same name in less important folders.
-
 CONFIG_ROOTS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
 """The most important folder first; systemd(1), modprobe.d(5)."""
 
 
 def drop_in_files(world: World, folder: str) -> tuple[str, ...]:
     """Returns the effective files in `folder`, such as `systemd/logind.conf.d` or `modules-load.d`, in
-    reading order."""
+    reading order. As for systemd and kmod, they are sorted by name, and a file hides those with the same
+    name in less important folders."""
     paths: dict[str, str] = {}
     listed = world.listings([f"{top}/{folder}" for top in CONFIG_ROOTS])
     for top, names in zip(CONFIG_ROOTS, listed, strict=True):
-        for name in () if isinstance(names, Unknown) else names:
+        if isinstance(names, Unknown):
+            continue
+        for name in names:
             if name.endswith(".conf"):
                 paths.setdefault(name, f"{top}/{folder}/{name}")
     return tuple(paths[name] for name in sorted(paths))

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.applications import LocalCluster, local_cluster
-from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.gather import Probe, optional, without_gaps
 from hadoctor.collect.probe.logins import (
     PSQL_VALUES,
     PostgresqlLogin,
@@ -25,7 +25,7 @@ from hadoctor.collect.probe.tasks import (
     redis_replication,
 )
 from hadoctor.collect.probe.world import World, is_absent
-from hadoctor.facts import Missing, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import (
@@ -85,8 +85,7 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
         return local or ReplicaReports()
     # No failed query may make the whole fact unknown: a service that does not answer is recorded in its
     # report, and a log only adds details.
-    for kind in Missing:
-        world = expecting(world, kind)
+    world = without_gaps(world)
     pacemaker, cluster, node = local
     reports = tuple(_ask_redis_replicas(pacemaker, cluster, {node: world}))
     errors = (
@@ -251,7 +250,6 @@ def _check_on_replica(
     if primary is None:
         text = f"it has not heard from the primary for {replica.silence} s"
         return (CopyState.BROKEN, text) if replica.silence > PRIMARY_SILENCE_MAX else _FOLLOWS
-    # `history` is Redis's replication ID, which a primary shares with its replicas.
     if replica.history != primary.history:
         text = "it replicates another server than the primary (master_replid differs)"
         return CopyState.BROKEN, text
@@ -285,9 +283,6 @@ def _check_on_primary(
     return state, f"the primary has not heard from it for {silence} s"
 
 
-# The further questions before planned work. The agents for PostgreSQL only look at the replicas at each
-# monitor, and ignore their lag. No agent shows whether writes need a replica.
-
 _SENDERS_QUERY = (
     "SELECT application_name, state, coalesce(flush_lsn - '0/0', 0),"
     " pg_current_wal_flush_lsn() - '0/0' FROM pg_stat_replication"
@@ -318,7 +313,10 @@ def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
 
 def with_requirements(known: ReplicaReports, world: World) -> ReplicaReports:
     """Returns the reports with those of the PostgreSQL primaries on this node, and with the replicas that
-    the instances on it require."""
+    the instances on it require.
+
+    The agents for PostgreSQL only look at the replicas at each monitor, and ignore their lag. No agent shows
+    whether writes need a replica."""
     world = optional(world)
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
@@ -450,4 +448,4 @@ READS = tuple(
     f"{_PSQL.format(**PSQL_VALUES)} --command={re.escape(query)}"
     for query in (_SENDERS_QUERY, _SYNCHRONOUS_QUERY)
 )
-"""The command lines that `gather` lets these probes run, as regular expressions."""
+"""The commands and files that these probes may read: see `declarations`."""

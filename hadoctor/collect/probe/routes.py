@@ -1,6 +1,8 @@
-"""Probes for the names of the nodes, the routes to them, and the programs that set up the interfaces.
+"""Declares the probes for how this host reaches the other nodes.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+* `ip_route` finds the routes to them, and the networks of this host.
+* `names` resolves their names.
+* `interfaces` lists this host's interfaces, and `boot_setup` the programs that bring them up."""
 
 from __future__ import annotations
 
@@ -33,9 +35,6 @@ from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
-
-# The routes from this host to the other nodes, and its own networks. A live node answers with
-# the JSON of `ip -j`, a support bundle with the plain text of `ip`.
 
 ROUTES_MAX = 32
 """Maximum number of peers to check."""
@@ -181,10 +180,8 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
                 # A peer in the same network should be reached through this address's interface. A /32 or
                 # /128 has no such network.
                 expected = local.interface if on_link and local.length < BITS[source.family] else ""
-                # `written` is the peer's entry in the nodelist if that is not the plain address, such as a
-                # name.
-                written = text if text != str(peer) else ""
-                yield Route(link, str(source), str(peer), expected=expected, written=written)
+                nodelist_text = text if text != str(peer) else ""
+                yield Route(link, str(source), str(peer), expected=expected, written=nodelist_text)
 
 
 def _complete_route(route: Route, result: CommandResult) -> Route | Unknown:
@@ -234,8 +231,10 @@ def read_neighbours(output: str) -> dict[tuple[str, str], tuple[str, str]] | Unk
         entries = json.loads(output or "[]")
     except (ValueError, RecursionError):
         return _UNEXPECTED
+    if not isinstance(entries, list):
+        return {}
     neighbours = {}
-    for entry in entries if isinstance(entries, list) else []:
+    for entry in entries:
         if isinstance(entry, dict) and isinstance(entry.get("state"), list):
             key = str(entry.get("dst", "")), str(entry.get("dev", ""))
             neighbours[key] = " ".join(map(str, entry["state"])), str(entry.get("lladdr", ""))
@@ -289,17 +288,17 @@ def read_networks(output: str) -> list[NetworkRoute] | Unknown:
         entries = json.loads(output or "[]")
     except (ValueError, RecursionError):
         return _UNEXPECTED
+    if not isinstance(entries, list):
+        return []
     return [
         NetworkRoute(entry["dst"], entry["dev"])
-        for entry in (entries if isinstance(entries, list) else [])
+        for entry in entries
         if isinstance(entry, dict)
         and isinstance(entry.get("dst"), str)
         and isinstance(entry.get("dev"), str)
         and "/" in entry["dst"]
     ]
 
-
-# Resolves the names in corosync.conf as the node does.
 
 NAMES_MAX = 64
 """Maximum number of names to resolve; a hostile nodelist could have thousands."""
@@ -359,8 +358,6 @@ def _resolve_name(world: World, name: str) -> Answer:
         return Answer(name, (), answer.why, seconds, timeout, unanswered)
     return Answer(name, answer, "", seconds)
 
-
-# The programs that bring up the interfaces of the cluster's links.
 
 WAIT_ONLINE_UNITS = (
     "NetworkManager-wait-online.service",
@@ -429,9 +426,13 @@ def _link_setup(
         origin = link.get("NETWORK_FILE", "")
         drop_ins = link.get("NETWORK_FILE_DROPINS", "").strip('"').split()
         for path in (origin, *drop_ins):
-            for line in decode_lines(world.read(path, 65536)) if path.startswith("/") else ():
+            if not path.startswith("/"):
+                continue
+            for line in decode_lines(world.read(path, 65536)):
                 if re.match(r"\s*RequiredForOnline\s*=\s*(no|false|0|off)\b", line, re.I):
-                    return LinkSetup(name, "networkd", False, True, path, line.strip())
+                    return LinkSetup(
+                        name, "networkd", optional=True, origin=path, line=line.strip()
+                    )
         return LinkSetup(name, "networkd", origin=origin)
     device = dict(
         _assignments(
@@ -457,8 +458,10 @@ def _interfaces_files(world: World) -> Iterator[tuple[str, list[str]]]:
     yield IFUPDOWN_CONF, decode_lines(world.read(IFUPDOWN_CONF, 65536))
     folder = f"{IFUPDOWN_CONF}.d"
     names = world.names(folder)
+    if isinstance(names, Unknown):
+        return
     # ifup only accepts names with letters, digits, dashes and underscores.
-    for name in () if isinstance(names, Unknown) else names:
+    for name in names:
         if re.fullmatch(r"[\w-]+", name, re.ASCII):
             yield f"{folder}/{name}", decode_lines(world.read(f"{folder}/{name}", 65536))
 
@@ -487,7 +490,6 @@ PROBES = (
     Probe(Names, "names", resolve_names, in_bundle=True),
     Probe(NetworkSetup, "network at boot", network_setup),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = (
@@ -498,6 +500,4 @@ READS = (
     IPV4_TABLE,
     IPV6_TABLE,
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists. A `Recorded` entry is a command whose output support bundles contain: its line, a text that
-valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

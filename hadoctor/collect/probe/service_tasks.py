@@ -1,5 +1,5 @@
-"""Functions about services that run on the node itself, like those in `tasks`: why an action failed, and
-what a service listens on. This module also runs under Python 3.6."""
+"""Reads on the node what the logs say about failed actions. Only the lines that explain them leave the
+node. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -30,8 +30,6 @@ from hadoctor.facts.logs.failures import (
 from hadoctor.facts.logs.records import line_time
 from hadoctor.facts.logs.scan import JOURNAL
 from hadoctor.facts.node.traffic import Listener
-
-# Reads the logs about failed actions. Only the lines that explain them leave the node.
 
 PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 UNIT_LINES_MAX, PACEMAKER_LINES_MAX = 300, 3000
@@ -65,12 +63,11 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
     search_texts = dict.fromkeys(
         ["fence_", *(fields["resource"].lower() for fields, _, _ in requests)], 0
     )
-    file = _records(PACEMAKER_LOG, read_log_file(world, PACEMAKER_LOG, 0, search_texts))
+    file = records_of_excerpt(PACEMAKER_LOG, read_log_file(world, PACEMAKER_LOG, 0, search_texts))
     logs = []
     for fields, stamp, places in requests:
         action = FailedAction(**fields)._replace(time=line_time(stamp, now, None))
         cluster, journal = file, LogRecords(JOURNAL, ())
-        # `noticed` means that Pacemaker has a result for the action. `end_of` finds the time of that result.
         if has_journal and action.noticed and not end_of(action, file.records):
             # pacemaker.log is switched off, or the action is no longer in its last part.
             moment, delay = int(action.time or now), int(MAX_FAILURE_DELAY)
@@ -78,14 +75,13 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
             older = read_journal(
                 world, moment - delay, moment + delay, matches, PACEMAKER_LINES_MAX, search_texts
             )
-            older_records = _records(JOURNAL, older)
+            older_records = records_of_excerpt(JOURNAL, older)
             cluster = older_records if end_of(action, older_records.records) else file
         ended = end_of(action, cluster.records) or action.time
         matches = [f"SYSLOG_IDENTIFIER={name}" for name in action.processes]
-        # Any user can log with UNIT=, but not with _UID=0.
-        matches += [f"_SYSTEMD_UNIT={action.unit}", f"_UID=0 UNIT={action.unit}"] * bool(
-            action.unit
-        )
+        if action.unit:
+            # Any user can log with UNIT=, but not with _UID=0.
+            matches += [f"_SYSTEMD_UNIT={action.unit}", f"_UID=0 UNIT={action.unit}"]
         # `read_journal` splits its command line at white space, so a name with any would become several
         # arguments.
         if (
@@ -95,19 +91,19 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
         ):
             since = 0 if action.unit else int(max(ended - 86400, 0))
             until = int(ended) + 2 if ended else 0
-            journal = _records(
+            journal = records_of_excerpt(
                 JOURNAL, read_journal(world, since, until, matches, UNIT_LINES_MAX, {"": 0})
             )
-        files = list(_read_logs(world, ServiceLogs(**places), ended - MAX_FAILURE_DELAY))
+        files = list(read_service_logs(world, ServiceLogs(**places), ended - MAX_FAILURE_DELAY))
         logs.append(read_action(action, cluster, journal, files))
     return tuple(logs)
 
 
-def _records(origin: str, excerpt: LogExcerpt | Unknown) -> LogRecords:
+def records_of_excerpt(origin: str, excerpt: LogExcerpt | Unknown) -> LogRecords:
     return LogRecords(origin, () if isinstance(excerpt, Unknown) else excerpt.records)
 
 
-def _read_logs(world: World, logs: ServiceLogs, since: float) -> Iterator[LogRecords]:
+def read_service_logs(world: World, logs: ServiceLogs, since: float) -> Iterator[LogRecords]:
     for path in _log_files(world, logs, since):
         data = world.tail(path, SERVICE_LOG_BYTES)
         if not isinstance(data, Unknown):
@@ -127,13 +123,17 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
 
     configured: list[str] = []
     setting = rf"""(?mi)^[ \t]*(?:{logs.setting})[ \t=]+["']?(/[^\s"';#]+)""".encode()
-    for config in logs.configs if logs.setting else ():
-        text = b"" if may_hang(config) else world.read(config, SERVICE_LOG_BYTES)
+    for config in logs.configs:
+        if not logs.setting or may_hang(config):
+            continue
+        text = world.read(config, SERVICE_LOG_BYTES)
         paths = [] if isinstance(text, Unknown) else re.findall(setting, text)[:SERVICE_LOGS_MAX]
         configured += (path.decode("utf-8", "replace") for path in paths)
     chosen: dict[str, float] = {}
     for pattern in (*logs.named, *logs.known, *configured):
-        for path in () if may_hang(pattern) or pattern[:1] != "/" else _expand(world, pattern):
+        if may_hang(pattern) or not pattern.startswith("/"):
+            continue
+        for path in _expand(world, pattern):
             real = world.real(path)
             state = Unknown("") if may_hang(real) else world.stat(real)
             if isinstance(state, Unknown) or state.kind != "file" or state.modified < since:
@@ -153,8 +153,6 @@ def _expand(world: World, pattern: str) -> list[str]:
     # Logs with a date in their name are sorted by it.
     return [f"{folder}/{entry}" for entry in names if fnmatchcase(entry, name)][-100:]
 
-
-# Whether a running service refuses its clients.
 
 REFUSAL_SECONDS = 30.0
 """A service that never logs its recovery counts as refusing for this long after it last said so."""
@@ -179,12 +177,14 @@ def read_refusal(
     clients. `places` and `patterns` have the fields of `ServiceLogs` and `RefusalPatterns`."""
     now, known = world.now(), RefusalPatterns(*patterns)
     since = int(now - (age if known.recovers else min(age, REFUSAL_SECONDS)))
-    logs = list(_read_logs(world, ServiceLogs(**places), since))
+    logs = list(read_service_logs(world, ServiceLogs(**places), since))
     if unit:
         # What the unit sends to syslog is left out, as a proxy logs every request there.
         matches = [f"_SYSTEMD_UNIT={unit} _TRANSPORT=stdout"]
         logs.append(
-            _records(JOURNAL, read_journal(world, since, 0, matches, UNIT_LINES_MAX, {"": 0}))
+            records_of_excerpt(
+                JOURNAL, read_journal(world, since, 0, matches, UNIT_LINES_MAX, {"": 0})
+            )
         )
     return next(filter(None, (lasting_refusal(log, known, since) for log in logs)), ())
 
@@ -230,8 +230,6 @@ def redis_refusal(world: World, path: str, config: str | None) -> str:
         return ""
     return next((text for start, text in REDIS_REFUSALS.items() if reply.startswith(start)), "")
 
-
-# The processes of a service, and their listening sockets.
 
 PROCESSES_MAX, DESCRIPTORS_MAX = 16, 2048
 """The sockets are looked for in the oldest processes of a service, and in their lowest file descriptors."""
@@ -355,4 +353,4 @@ SERVICE_TASKS = (
     service_processes,
     mysql_replica_status,
 )
-"""The functions about services that the agent on a remote node may be asked to run."""
+"""The tasks about the services that the cluster runs."""

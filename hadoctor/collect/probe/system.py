@@ -1,5 +1,5 @@
-"""Files, commands, processes and the clock of this machine. This module also runs on remote nodes,
-under Python 3.6."""
+"""Implements the part of a `World` that reads files, resolves names and tells the time on this machine.
+This module also runs on remote nodes, under Python 3.6."""
 
 from __future__ import annotations
 
@@ -191,8 +191,6 @@ def _group_name(number: int) -> str:
     except KeyError:
         return str(number)
 
-
-# Runs commands and resolves names, with limits on time and size.
 
 CHUNK_SIZE = 256 * 1024
 RESOLVE_TIMEOUT = 4.0
@@ -428,9 +426,6 @@ def resolve(name: str) -> tuple[str, ...] | Unknown:
     return answer[0] if answer else late
 
 
-# Finds processes by name.
-
-
 class ProcessList:
     """The processes at one moment. `details` is called to complete each process that is asked for."""
 
@@ -488,8 +483,6 @@ def _process_state(pid: int) -> tuple[str, bool]:
         fields = dict(line.partition(":")[::2] for line in stream)
     return fields["State"].strip()[:1], len(fields.get("NSpid", "").split()) < 2
 
-
-# Reads from /proc what `probe.local` gets from psutil, which a node need not have. See proc(5).
 
 _TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 _START = 19

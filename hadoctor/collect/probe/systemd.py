@@ -1,7 +1,8 @@
-"""Probes for the units of the cluster and of its services.
+"""Declares the probes for the units of the cluster and of its services.
 
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`. With
-`expecting(world, kind)`, that kind of failure counts as an ordinary answer."""
+* `show` reads the properties of units.
+* `cluster_units` finds the state of the cluster's own services, and `unit_failures` why one is not up.
+* `resource_units` finds which units of clustered services start at boot, run, or are restarted by systemd."""
 
 from __future__ import annotations
 
@@ -10,7 +11,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from hadoctor.collect.probe.configuration import CIB_PATH, decode_lines
-from hadoctor.collect.probe.gather import Probe, Recorded, expecting, note_failure, optional
+from hadoctor.collect.probe.gather import (
+    Probe,
+    Recorded,
+    expecting,
+    note_failure,
+    optional,
+    without_gaps,
+)
 from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.tasks import LogExcerpt, possible_units, read_journal
@@ -18,11 +26,11 @@ from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.catalogue import explain_message
 from hadoctor.facts.logs.events import (
     CONTEXT_LINES,
     MAX_KEPT_LENGTH,
     error_lines,
-    explain_message,
     shorten_and_mask,
 )
 from hadoctor.facts.logs.records import Record
@@ -41,8 +49,6 @@ from hadoctor.facts.node.services import (
     UnitFiles,
 )
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, UNITS_BY_AGENT
-
-# Reads the properties of units with `systemctl show`.
 
 UNIT_FOLDERS = tuple(
     f"{folder}/systemd/system" for folder in ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
@@ -103,8 +109,6 @@ def starts_at_boot(state: str) -> bool | None:
     return False if state in ("disabled", "masked", "masked-runtime") else None
 
 
-# The state of the cluster's services: `systemctl show`, or the links of old init scripts.
-
 CLUSTER_SERVICES = (
     "corosync pacemaker sbd corosync-qdevice corosync-qnetd pcsd pacemaker_remote hawk booth dlm"
     " corosync-notifyd"
@@ -161,7 +165,9 @@ def _has_unread_drop_in(world: World, service: Service) -> bool:
     seen: dict[str, bool] = {}
     paths = [f"{folder}/{service.name}.service.d" for folder in UNIT_FOLDERS]
     for path, names in zip(paths, world.listings(paths), strict=True):
-        for name in () if isinstance(names, Unknown) else names:
+        if isinstance(names, Unknown):
+            continue
+        for name in names:
             if name.endswith(".conf") and name not in seen:
                 # An empty drop-in, or a link to /dev/null, disables all others with its name.
                 state = world.stat(f"{path}/{name}")
@@ -259,9 +265,6 @@ def _overrides(world: World, service: Service) -> Iterator[Override]:
                 yield Override(path, f"{setting[1]}={value}"[:MAX_KEPT_LENGTH])
 
 
-# Asks systemd why a unit is not up, and follows the answer to its end: how its process ended, which
-# condition was not met, which unit it waits for or requires, and what each of them logged last.
-
 LOADER_EXIT_CODE = 127
 """The exit code of a program that lacks a library."""
 VERSION_COMMANDS = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
@@ -352,8 +355,7 @@ def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[st
 def explain_unit(world: World, service: Service) -> Service:
     """Returns a service with what systemd and its log say about it. These are only details, so a query that
     fails does not mark the fact as incomplete."""
-    for kind in Missing:
-        world = expecting(world, kind)
+    world = without_gaps(world)
     unit = f"{service.name}.service"
     values = _details(world, [unit]).get(unit, {})
     service = service._replace(frozen=values.get("FreezerState") in ("frozen", "freezing"))
@@ -529,11 +531,6 @@ def _broken_requirements(world: World, values: dict[str, str]) -> tuple[Blocker,
     return ()
 
 
-# Units of clustered services: which start at boot, and which run.
-#
-# The probe only asks for units that a resource may use. To list all units, systemd reads every unit
-# file, which takes a second on a busy host, and meanwhile it answers nobody else.
-
 LIST_UNIT_FILES = "systemctl list-unit-files --no-legend --no-pager --full".split()
 LIST_ACTIVE_UNITS = (
     "systemctl list-units --no-legend --no-pager --full --plain --state=active".split()
@@ -595,8 +592,6 @@ def read_unit_files(output: str) -> UnitFiles:
     return UnitFiles({words[0]: words[1] for words in lines if len(words) >= 2})
 
 
-# Running units of clustered services that systemd restarts automatically.
-
 _AGENT = re.compile(rb'<(?:primitive|template)\b[^<>]*\btype="([\w-]+)"')
 _RESTART_PROPERTIES = ("Id", "ActiveState", "SubState", "Restart", "FragmentPath")
 
@@ -637,7 +632,6 @@ PROBES = (
     Probe(UnitFiles, "units at boot", unit_files, in_bundle=True),
     Probe(Restarts, "restarts by systemd", restarts, in_bundle=True),
 )
-"""The probes that `gather` runs. With `in_bundle`, a probe also runs on a support bundle."""
 
 
 READS = (
@@ -648,6 +642,4 @@ READS = (
     f"{' '.join(LIST_UNIT_FILES)} -- .*",
     f"{' '.join(LIST_ACTIVE_UNITS)} -- .*",
 )
-"""What this module reads, as regular expressions: the command lines that `gather` lets a probe run, and the
-paths that are kept when a support bundle is loaded. A `Recorded` entry is a command whose output support
-bundles contain: its line, a text that valid output has, and other names of the output in a bundle."""
+"""The commands and files that these probes may read: see `declarations`."""

@@ -4,10 +4,8 @@ A `Need` is one such requirement: a file, program, unit, account, address, port 
 Its `problem` is empty if it is met, and `unchecked` says why it could not be checked. A `certain` problem
 prevents a start even if the active node has it too.
 
-Every node lists the needs of all resources. `facts.node.applications.start_obstacles` then compares a
-standby with the active node, so that a wrong guess about a need raises no alarm.
-
-A query that fails makes the probe's whole fact Unknown, unless it is made through `optional(world)`."""
+Every node lists the needs of all resources. `start_obstacles` then compares a
+standby with the active node, so that a wrong guess about a need raises no alarm."""
 
 from __future__ import annotations
 
@@ -19,7 +17,6 @@ from functools import cached_property
 from ipaddress import ip_address
 from typing import Any, NamedTuple, TypeVar
 
-from hadoctor.collect.probe import isolation
 from hadoctor.collect.probe.applications import (
     OCF_FOLDER,
     LocalCluster,
@@ -27,7 +24,25 @@ from hadoctor.collect.probe.applications import (
     local_cluster,
 )
 from hadoctor.collect.probe.gather import Probe, optional
-from hadoctor.collect.probe.isolation import ConfigSetting, ConfigTest, PathState, is_below
+from hadoctor.collect.probe.isolation import (
+    FOLDER,
+    HIDDEN,
+    MISSING,
+    REQUIRED_BY_UNIT,
+    ComparedFiles,
+    ConfigSetting,
+    ConfigTest,
+    PathState,
+    account_ids,
+    digest_settings,
+    foreign_users,
+    inspect_paths,
+    is_below,
+    read_settings,
+    read_units,
+    run_isolated,
+    short_digest,
+)
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.routes import own_interfaces
 from hadoctor.collect.probe.tasks import file_excerpts
@@ -146,7 +161,7 @@ class _NodeInspector:
         }
         self.provided = sorted(_provided_folders(self.pacemaker))
         mounts = world.measure(Mounts)
-        self.hidden = [
+        self.hidden_folders = [
             *self.provided,
             *(() if isinstance(mounts, Unknown) else mounts.shared_mount_points),
         ]
@@ -162,18 +177,16 @@ class _NodeInspector:
 
     def _inspect(self, paths: Iterable[tuple[str, str]]) -> None:
         new = [key for key in dict.fromkeys(paths) if key not in self.states]
-        states = self._ask(isolation.inspect_paths, new, self.hidden) if new else ()
+        states = self._ask(inspect_paths, new, self.hidden_folders) if new else ()
         self.states |= dict(zip(new, states, strict=True))
 
-    def _first(self, alternatives: Iterable[str], user: str = "") -> str:
+    def _first_existing(self, alternatives: Iterable[str], user: str = "") -> str:
         """Returns the first of these inspected paths that is not missing, or an empty string."""
-        return next(
-            (path for path in alternatives if self.states[path, user].kind != isolation.MISSING), ""
-        )
+        return next((path for path in alternatives if self.states[path, user].kind != MISSING), "")
 
     def readiness(self) -> Readiness:
         units = {resource: unit for resource in self.resources if (unit := _unit(resource))}
-        shown = self._ask(isolation.read_units, sorted({*units.values()})) if units else {}
+        shown = self._ask(read_units, sorted({*units.values()})) if units else {}
         settings = {
             resource: [*shown.get(units.get(resource, ""), ())] for resource in self.resources
         }
@@ -184,9 +197,11 @@ class _NodeInspector:
             for entry in self.entries.values()
             for path in (*entry.config, *entry.data, *entry.tester)
         )
-        configs = {resource: self._first(entry.config) for resource, entry in self.entries.items()}
+        configs = {
+            resource: self._first_existing(entry.config) for resource, entry in self.entries.items()
+        }
         names = sorted({*configs.values()} - {""})
-        read = self._ask(isolation.read_settings, names, self.hidden) if names else ()
+        read = self._ask(read_settings, names, self.hidden_folders) if names else ()
         by_config = dict(zip(names, read, strict=True))
         for resource, config in configs.items():
             settings[resource] += by_config.get(config, ())
@@ -235,7 +250,7 @@ class _NodeInspector:
         }
         if not folders:
             return {}
-        users = self._ask(isolation.foreign_users, sorted({*folders.values()}), sorted(units))
+        users = self._ask(foreign_users, sorted({*folders.values()}), sorted(units))
         return {id_: users[folder] for id_, folder in folders.items() if users[folder]}
 
     def _compared_settings(
@@ -249,9 +264,9 @@ class _NodeInspector:
             config = (configs[resource],) if entry.compare_settings and configs[resource] else ()
             # The lack of the unit or of the main file is reported as an unmet need.
             if config or (is_loaded and not (entry.compare_settings and entry.config)):
-                data = self._first(entry.data) or "/dev/null"
+                data = self._first_existing(entry.data) or "/dev/null"
                 others = tuple(name.replace("{data}", data) for name in entry.also_reads if config)
-                services[resource.id] = isolation.ComparedFiles(
+                services[resource.id] = ComparedFiles(
                     config, units, others, entry.repeatable, entry.per_node
                 )
         if not services:
@@ -262,16 +277,14 @@ class _NodeInspector:
         }
         addresses = {word for word in own if re.fullmatch(r"[\d.]+|.*:.*", word)}
         hosts = sorted({*self.node_names, *(own - addresses)})
-        fixed = tuple(sorted(map(isolation.short_digest, addresses - self._floating)))
+        fixed = tuple(sorted(map(short_digest, addresses - self._floating)))
         results = self._ask(
-            isolation.digest_settings, [*map(tuple, services.values())], hosts, self.hidden
+            digest_settings, [*map(tuple, services.values())], hosts, self.hidden_folders
         )
         return {
             name: ServiceSettings(tuple(ComparedSetting(*line) for line in lines), unread, fixed)
             for name, (lines, unread) in zip(services, results, strict=True)
         }
-
-    # Files, folders, programs and devices
 
     def _paths(self, resource: Resource, settings: list[ConfigSetting]) -> Iterator[_Path]:
         entry, agent = self.entries[resource], resource.agent
@@ -365,16 +378,16 @@ class _NodeInspector:
                     yield _Path(NeedKind.DEVICE, (path,), origin)
 
     def _judge_path(self, path: _Path) -> Need:
-        name = self._first(path.alternatives, path.user)
+        name = self._first_existing(path.alternatives, path.user)
         if not name:
             first, *others = path.alternatives
             missing = Need(path.kind, first, path.origin, "is missing", path.certain)
             return missing._replace(alternatives=path.alternatives) if others else missing
         state, need = self.states[name, path.user], Need(path.kind, name, path.origin)
-        if state.kind == isolation.HIDDEN:
+        if state.kind == HIDDEN:
             # The file is on shared storage and cannot be checked, so only that location is recorded.
             return need._replace(value=state.real)
-        access = path.access.replace("r", "x") if state.kind == isolation.FOLDER else path.access
+        access = path.access.replace("r", "x") if state.kind == FOLDER else path.access
         if lacking := [letter for letter in access if letter not in state.access]:
             verb = "written" if "w" in lacking else "executed" if path.access == "x" else "read"
             problem = f"cannot be {verb} by {path.user or 'root'}"
@@ -391,17 +404,19 @@ class _NodeInspector:
         path = posixpath.normpath(setting_text(resource.param(name)))
         if not (is_mount or is_link) or not path.startswith("/") or resource.id in self.running:
             return
-        others = [folder for folder in self.hidden if folder != path or self.hidden.count(path) > 1]
+        others = [
+            folder
+            for folder in self.hidden_folders
+            if folder != path or self.hidden_folders.count(path) > 1
+        ]
         paths = [(path, ""), (setting_text(resource.param("target")), "")]
-        state, target = self._ask(isolation.inspect_paths, paths, others)
+        state, target = self._ask(inspect_paths, paths, others)
         need = Need(NeedKind.FILE, path, f"the parameter {name}", certain=True)
-        exists = state.kind not in (isolation.MISSING, isolation.HIDDEN)
-        if exists and is_mount and state.kind != isolation.FOLDER:
+        exists = state.kind not in (MISSING, HIDDEN)
+        if exists and is_mount and state.kind != FOLDER:
             yield need._replace(problem="is not a directory")
         elif exists and is_link and state.real != target.real:
             yield need._replace(problem="exists, but is not a link to the target")
-
-    # Users, addresses and ports
 
     def _accounts(
         self, settings: dict[Resource, list[ConfigSetting]]
@@ -421,7 +436,7 @@ class _NodeInspector:
             sorted({need.name for needs in wanted.values() for need in needs if need.kind is kind})
             for kind in (NeedKind.USER, NeedKind.GROUP)
         ]
-        users, groups = self._ask(isolation.account_ids, *names) if any(names) else ({}, {})
+        users, groups = self._ask(account_ids, *names) if any(names) else ({}, {})
 
         def judged(resource: Resource, need: Need) -> Need:
             id_ = (users if need.kind is NeedKind.USER else groups).get(need.name)
@@ -466,7 +481,7 @@ class _NodeInspector:
             # The kernel refuses to read a sysctl into a large buffer.
             sysctl = f"/proc/sys/net/ipv{address.version}/ip_nonlocal_bind"
             if optional(self.world).read(sysctl, 8) == b"0\n":
-                problem = "is missing" * own.isdisjoint({*readings, str(address)})
+                problem = "is missing" if own.isdisjoint({*readings, str(address)}) else ""
                 yield Need(NeedKind.ADDRESS, text, place, problem)
 
     def _ports(
@@ -477,6 +492,8 @@ class _NodeInspector:
         yield from (
             Need(NeedKind.PORT, port, place) for key, port, place in settings if key == "port"
         )
+        if resource.id not in self.running:
+            return
         entry = self.entries[resource]
         programs = entry.processes or map(posixpath.basename, entry.binary)
         names = {name[:PROCESS_NAME_MAX] for name in programs}
@@ -489,22 +506,20 @@ class _NodeInspector:
         configured = [port for port in own if str(port.port) in entry.ports and entry.user]
         # The processes of two resources with the same program cannot be told apart by their names.
         is_ambiguous = sum(other.name == entry.name for other in self.entries.values()) > 1
-        for port in (
-            configured or ([] if is_ambiguous else own) if resource.id in self.running else ()
-        ):
+        if is_ambiguous and not configured:
+            return
+        for port in configured or own:
             yield Need(NeedKind.PORT, str(port.port), entry.name, value=port.address)
-
-    # The service's own test
 
     def _test(self, resource: Resource, needs: list[Need], settings: list[ConfigSetting]) -> Need:
         entry = self.entries[resource]
-        tester, config, data = map(self._first, (entry.tester, entry.config, entry.data))
+        tester, config, data = map(self._first_existing, (entry.tester, entry.config, entry.data))
         command = entry.test_command(tester, config, data)
         user = entry.user[0] if entry.test_as_user and entry.user else ""
         need = Need(NeedKind.TEST, sh("{}", command), config)
         if why := self._why_not_tested(resource, tester, config, user):
             return need._replace(unchecked=why)
-        result = self.world.on_node(isolation.run_isolated, command, user, self.hidden)
+        result = self.world.on_node(run_isolated, command, user, self.hidden_folders)
         if isinstance(result, Unknown):
             return need._replace(unchecked=result.why)
         need = _judge_test(need, result, needs)
@@ -533,8 +548,8 @@ class _NodeInspector:
         if not tester:
             return "its program is not installed"
         program, file = self.states[tester, ""], self.states[config, ""]
-        if isolation.HIDDEN in (program.kind, file.kind):
-            return f"{config if file.kind == isolation.HIDDEN else tester} is on shared storage"
+        if HIDDEN in (program.kind, file.kind):
+            return f"{config if file.kind == HIDDEN else tester} is on shared storage"
         if tester in entry.from_cib:
             raw = catalogue_entry(resource.agent.name) if resource.agent else None
             known = {posixpath.basename(path) for path in (*raw.tester, *raw.binary)} if raw else ()
@@ -588,7 +603,7 @@ def _named_path(name: str, path: str, origin: str, user: str) -> Iterator[_Path]
         return
     if _LOG.search(name) or path.endswith(".log"):
         yield _Path(NeedKind.FILE, (posixpath.dirname(path),), origin)
-    elif name in isolation.REQUIRED_BY_UNIT:
+    elif name in REQUIRED_BY_UNIT:
         is_program = name == "program"
         kind = NeedKind.PROGRAM if is_program else NeedKind.FILE
         # systemd itself reads an environment file.
@@ -641,9 +656,7 @@ def _with_unit_settings(entry: ServiceEntry, settings: list[ConfigSetting]) -> S
     if not settings:
         return entry
     users = tuple(setting.value for setting in settings if setting.keyword == "user")
-    named = (
-        setting.value for setting in settings if setting.keyword not in isolation.REQUIRED_BY_UNIT
-    )
+    named = (setting.value for setting in settings if setting.keyword not in REQUIRED_BY_UNIT)
     configs = tuple(path for path in named if path.endswith((".conf", ".cfg", ".cnf", ".ini")))
     # An instance of a template has a configuration of its own.
     default = () if "@" in settings[0].place else entry.config
@@ -700,11 +713,8 @@ def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
 
 
 PROBES = (Probe(Readiness, "needs of the services", readiness, sends=True),)
-"""The probes that `gather` runs. A probe with `sends` sends packets or runs tests, and so needs --probe,
---all or --on."""
 READS = (
     "ss -H -l -t -n -p",
     r"systemctl show --no-pager --property=[\w,]+ -- .+",
 )
-"""The command lines that this module may run, as regular expressions. `gather` refuses a command that no
-module lists."""
+"""The commands and files that these probes may read: see `declarations`."""

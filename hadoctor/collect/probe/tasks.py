@@ -1,7 +1,14 @@
-"""Functions that run on the node itself, through `World.on_node`, because their input must not leave the
-node or the network would distort their result. This module also runs under Python 3.6.
+"""Lists the tasks: functions that run on the node itself, through `World.on_node`, because their input
+must not leave the node or the network would distort their result. A remote node's result is validated
+against the return type of the task. This package also runs under Python 3.6.
 
-A remote node's result is validated against the return type of the task."""
+* `recent_logs` and `old_logs` read logs, `action_logs` those about failed actions, and `refusals` those of
+  a service that refuses its clients.
+* `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
+  line.
+* `digests` and `excerpts` reduce files to what may leave the node.
+* `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
+* `paths`, `config_settings`, `setting_digests` and `sandbox` find out whether a service could start."""
 
 from __future__ import annotations
 
@@ -20,8 +27,6 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.records import DAY, Record, find_clue_lines, read_json_log, read_text_log
 from hadoctor.facts.logs.scan import JOURNAL, Scan, Scanner
-
-# Whether anything has changed on a node since a given time.
 
 _CLOCK_BOOTTIME = 7
 """From linux/time.h; Python has a name for it since 3.7."""
@@ -47,9 +52,6 @@ def _change_times(places: list[str]) -> Iterator[float]:
                 with contextlib.suppress(OSError):
                     yield os.lstat(path).st_ctime
 
-
-# Reads logs on the node, and returns only the lines that contain a clue: a text that marks a known message.
-# `clues` maps each such text to the number of lines to include before it.
 
 TAIL_BYTES = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""
@@ -98,9 +100,6 @@ def read_log_file(
     # `tail` drops an incomplete first line, so a file that was cut gives a little less than TAIL_BYTES.
     return LogExcerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL_BYTES - 4096)
 
-
-# Reads all logs of a node for a period, with earlier boots and rotated files. Only the lines with a clue
-# leave the node.
 
 JOURNALCTL_TIMEOUT = 90.0
 """Seconds for one call of journalctl."""
@@ -204,8 +203,6 @@ def _zone_changes(since: float, now: float) -> Iterator[tuple[float, int]]:
     yield now + zone, zone
 
 
-# Asks sudo what a user may run. The rules stay on the node, and only the result is returned.
-
 _SUDO_LISTING_MARKERS = ("may run the following commands", "is not allowed to run sudo")
 
 
@@ -269,8 +266,6 @@ def _matches_sudo_rule(rule: str, command: str) -> bool:
         arguments = re.sub(re.escape(start) + r"[^\s*]+", start + "*", arguments)
     return rule == "ALL" or (same_program and fnmatchcase(actual, arguments or "*"))
 
-
-# Asks a Redis server about its replication. The password stays on the node.
 
 REDIS_TIMEOUT = 2.0
 """Seconds for the whole conversation."""
@@ -512,5 +507,5 @@ TASKS = (
     redis_replication,
     redis_min_replicas,
 )
-"""The functions that the agent on a remote node may be asked to run, besides those in `service_tasks` and
-`isolation`."""
+"""The tasks that the agent on a remote node may be asked to run, besides SERVICE_TASKS and
+TAKEOVER_TASKS."""

@@ -85,7 +85,7 @@ class ProcessInfo(NamedTuple):
     """A running process of the node itself, not of a container."""
 
     name: str
-    """The kernel's name, truncated to NAME_MAX characters."""
+    """The kernel's name, truncated to PROCESS_NAME_MAX characters."""
     pid: int
     arguments: tuple[str, ...] = ()
     """The command line. It is empty for a moment after the process starts, and always for kernel
@@ -169,7 +169,7 @@ class World(Protocol):
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
     ) -> PacketReplies | Unknown:
         """Pings on each path (link, own address, peer, MTU), and sends ARP probes for each address
-        (interface, address). Takes less than 3 s. Only for probes that declare `sends`."""
+        (interface, address). Takes less than 3 s. Only for intrusive probes."""
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
         """Counts the packets from and to these addresses, and to these ports. Sends nothing."""
@@ -206,7 +206,7 @@ class World(Protocol):
         gets them all at once."""
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
-        """Calls a function of `tasks.TASKS` on the node, so that only its result is transferred."""
+        """Calls a function of the package `tasks` on the node, so that only its result is transferred."""
 
 
 class DirectWorld:

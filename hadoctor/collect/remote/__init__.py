@@ -1,9 +1,9 @@
 """Collects facts from all nodes of a cluster over the user's own ssh, with nothing installed on them.
 
 * `survey` finds the nodes and runs the probes on each.
-* `reach` connects to a node by the first route that works, and reads its nodelist.
-* `world` presents a node as a `World`: the probes run here, and make remote calls. It also runs a node's
-  crm_simulate for `scheduler`.
-* `connection` starts an agent, calls its functions, and explains failures.
-* `route` builds the ssh command line, and assembles the source code that is sent.
+* `reach` connects to a node by the first route that works, and `nodelist` reads which nodes it knows.
+* `world` presents a node as a `World`: the probes run here, and make remote calls. `simulator` runs a
+  node's crm_simulate for `scheduler`.
+* `connection` starts an agent and calls its functions, and `errors` explains why that failed.
+* `route` builds the ssh command line, and `agent_source` assembles the source code that is sent.
 * `agent` is the code that runs on the node."""

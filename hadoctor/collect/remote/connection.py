@@ -29,8 +29,6 @@ from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
 from hadoctor.util.processes import ask_to_end
 
-__all__ = ["Connection", "LostError", "RemoteCallError", "connect"]
-
 LOGIN_TIMEOUT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
 START_TIMEOUT = 20.0
@@ -261,9 +259,6 @@ def invalid_data_error(what: str) -> LostError:
     return LostError(
         ConnectionFailure.INVALID, f"it sent {what}", "check what its login scripts print"
     )
-
-
-# Why there is no connection, from what ssh, sudo and the shell have printed.
 
 
 class LostError(Exception):

@@ -1,4 +1,4 @@
-"""Connects to nodes by the first route that works, handles sudo's password, and reads the nodelist."""
+"""Connects to nodes by the first route that works, and handles sudo's password."""
 
 from __future__ import annotations
 
@@ -77,24 +77,24 @@ class Connections:
             if not decided.is_set():
                 route, outcome = self._with_known_key(route, decided)
                 results.put((route, outcome))
-                # A route that connects after another one has won is not needed. The last entry of `seen` is
-                # the winner.
+                # A route that connects after another one has won is not needed. The last outcome is the
+                # winner.
                 if (
                     decided.is_set()
                     and isinstance(outcome, Connection)
-                    and outcome is not seen[-1][1]
+                    and outcome is not outcomes[-1][1]
                 ):
                     outcome.close()
 
-        seen: list[tuple[SshRoute, Connection | LostError]] = []
+        outcomes: list[tuple[SshRoute, Connection | LostError]] = []
         for number, route in enumerate(routes):
             threading.Thread(
                 target=attempt, args=(route, HEAD_START if number else 0), daemon=True
             ).start()
         errors: dict[SshRoute, LostError] = {}
         for _ in routes:
-            seen.append(results.get())
-            route, outcome = seen[-1]
+            outcomes.append(results.get())
+            route, outcome = outcomes[-1]
             if isinstance(outcome, Connection) or (
                 route == routes[0] and outcome.kind not in _ROUTE_FAILURES
             ):
@@ -175,8 +175,6 @@ def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:
         # known_hosts may have the address instead of the name.
         yield SshRoute(route.destination.removesuffix(route.host) + route.address, jump=route.jump)
 
-
-# The nodes in the nodelist, and which of them a given host is.
 
 MAX_NODES = 64
 MAX_ADDRESSES = 8

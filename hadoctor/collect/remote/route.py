@@ -1,4 +1,4 @@
-"""The ssh route to a node, the command that starts Python there as root, and the source that it gets."""
+"""Describes the ssh route to a node, and builds the command that starts Python there as root."""
 
 from __future__ import annotations
 
@@ -100,8 +100,6 @@ class SshRoute(NamedTuple):
             f"echo {NO_PYTHON} >&2"
         )
 
-
-# The source that is sent to a node: an agent with all modules that it imports.
 
 LOADER = "hadoctor.collect.remote.agent.loader"
 SERVER = "hadoctor.collect.remote.agent.server"

@@ -94,7 +94,8 @@ class _Surveyor:
 
     The threads of the nodes do not change the state themselves: they put functions into `_calls`, which the
     caller's thread runs. The exception is `_name`, which uses a lock, so that a node need not wait while
-    the caller's thread is busy with `meanwhile`."""
+    the caller's thread is busy with `meanwhile`. `_name` and the methods after it run in the threads of the
+    nodes."""
 
     def __init__(
         self,
@@ -104,8 +105,7 @@ class _Surveyor:
         progress: Callable[[str, int], None],
         collect: NodeCollector,
     ) -> None:
-        self._ask = collect
-        """The function that collects the facts of one node."""
+        self._collect_node = collect
         self._start_routes = start_routes
         self._known = known_routes
         """The routes that worked in an earlier survey, by node name."""
@@ -190,7 +190,6 @@ class _Surveyor:
             aliases = {entry.name, *entry.addresses}
             if not is_host(entry.name):
                 self._record_unnamed(
-                    # `last_line` makes a text from a node safe to print.
                     f"'{last_line(entry.name)}' in the nodelist is not a host name"
                 )
             elif not aliases & known:
@@ -205,8 +204,6 @@ class _Surveyor:
         self._failed[UNNAMED_NODES] = LostError(
             ConnectionFailure.OTHER, why, "name the nodes with --on NODE,NODE"
         )
-
-    # The other methods run in the threads of the nodes.
 
     def _name(self, host: ReachedHost, wanted: str) -> str | None:
         """Reserves a unique name for a host. Returns None if the host was already reached under another
@@ -279,7 +276,7 @@ class _Surveyor:
 
     def _probe(self, world: Remote, name: str) -> NodeResult:
         with self._probing:
-            node = self._ask(world)
+            node = self._collect_node(world)
         # Incomplete facts would look like a node on which many programs are broken.
         if world.connection.lost is not None:
             raise world.connection.lost
@@ -331,13 +328,15 @@ def _describe_wrong_host(
     return f"a node of cluster '{last_line(reached.cluster)}'" if foreign else ""
 
 
-# Finds the other nodes through the running corosync, if the only known node has lost its nodelist. `survey`
-# does not do this by itself, because `--all --fix` would then change nodes that no nodelist names.
+def running_nodes(
+    node_results: Sequence[NodeResult], unreachable: Sequence[Unreachable]
+) -> list[str]:
+    """Returns the destinations for another survey, from the running corosync of a node that has lost its
+    nodelist; empty if this survey had a nodelist.
 
-
-def running_nodes(visits: Sequence[NodeResult], unreachable: Sequence[Unreachable]) -> list[str]:
-    """Returns the destinations for another survey; empty if this one had a nodelist."""
-    first, *others = visits
+    `survey` does not try them by itself, because `--all --fix` would then change nodes that no nodelist
+    names."""
+    first, *others = node_results
     running, route = first.node.facts.get(RunningMap), first.route
     unnamed = any(node.name == UNNAMED_NODES for node in unreachable)
     if others or not unnamed or not isinstance(running, RunningMap):

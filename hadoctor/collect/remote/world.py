@@ -1,5 +1,4 @@
-"""Presents a remote node as a `World`, and runs its crm_simulate. Every answer is validated against its
-type."""
+"""Presents a remote node as a `World`. Every answer is validated against its type."""
 
 from __future__ import annotations
 
@@ -67,7 +66,7 @@ MAX_CLOCK_TIME = 2.0**34
 class Remote:
     """The `World` of a remote node.
 
-    With `one_poll`, the answers that many probes need are fetched once and kept. Without it, each answer is
+    If it prefetches, the answers that many probes need are fetched once and kept. Otherwise each answer is
     current.
 
     Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
@@ -84,7 +83,6 @@ class Remote:
         # recognised by them.
         words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
-        # Whether the agent runs as root, and the version of its Python.
         self.root, self.python = self._require(started)
         with ThreadPoolExecutor(len(COMMON_REQUESTS) + 1) as pool:
             if one_poll:
@@ -163,7 +161,6 @@ class Remote:
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         kind: type[T] = get_type_hints(task)["return"]
-        # Only `read_old_logs` gets time beyond `EXTRA_TIMEOUT`.
         limit = OLD_LOGS_TIMEOUT if task is read_old_logs else 0
         return self._ask(kind, "task", task.__name__, arguments, limit=limit)
 
@@ -227,8 +224,6 @@ class Remote:
         self.connection.end(error)
         return Unknown(error.why)
 
-
-# Simulations on a node. Its crm_simulate may be the only one available, and has the cluster's release.
 
 SIMULATION_AGENT = "hadoctor.collect.remote.agent.simulations"
 

@@ -1,10 +1,20 @@
 """Reads logs, whether they come from this node, from other nodes or from support bundles.
 
-* `records` parses log lines of any format and their timestamps. It runs on the node that has the log.
-* `scan` finds the lines for `hadoctor history` in logs of any size, also on the node.
-* `catalogue` loads the known messages from `messages/`, matches lines against them, and explains what a
-  message means and what to do.
-* `unread` tells whether a line that the catalogue does not explain looks like trouble.
-* `failures` picks the lines that say why an action failed, on the node where it failed.
-* `events` turns records into events, which the fact `Log` keeps, and finds the lines that say what went
-  wrong."""
+These modules parse and search, on the node that has the log:
+
+* `timestamps` and `records` parse log lines of any format, and `service_logs` those of a service's own
+  log.
+* `scan` finds the lines for `hadoctor history` in logs of any size.
+* `trouble` tells whether a line looks like trouble.
+* `failures` picks the lines that say why an action failed (`failed_actions`). It finds the action with
+  `executions`, and the lines with `agent_output`, `unit_runs` and `service_errors`.
+
+These interpret the lines:
+
+* `catalogue` loads the known messages from `messages/`, and matches lines against them. `explanations`
+  says what a message means and what to do.
+* `events` turns records into events, which the fact `Log` keeps.
+* `complaints` finds what went wrong according to pasted lines, and `actions_in_text` why their actions
+  failed.
+* `quoting` picks the line that a finding quotes, and `incidents` defines the results of `hadoctor
+  history`."""

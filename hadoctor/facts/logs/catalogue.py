@@ -1,5 +1,5 @@
-"""The catalogue of known log messages, the one function that matches a line against it, and the explanations
-of the messages. The entries are in `messages/`, whose README describes the format.
+"""Loads the catalogue of known log messages, and matches lines against it. The entries are in `messages/`,
+whose README describes the format.
 
 A *clue* is a plain text that every line of a message contains, by which logs are searched quickly."""
 
@@ -18,6 +18,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.scan import SAMPLE
 from hadoctor.facts.logs.unread import CLUSTER_CLUES, TROUBLE_CLUES
+from hadoctor.facts.stored_names import fields_by_stored_name
 from hadoctor.phrase import listed
 from hadoctor.util.compat import list_folder, read_text
 
@@ -54,9 +55,8 @@ class Wording(NamedTuple):
             before = re.sub(_ESCAPE_OR_CLASS, "", self.pattern[: group.start()])
             # A group inside another group may not be required. It is outermost if all parentheses before it
             # are closed.
-            required += (
-                [group[1].lower().split("|")] if before.count("(") == before.count(")") else []
-            )
+            if before.count("(") == before.count(")"):
+                required.append(group[1].lower().split("|"))
         required = [[re.sub("[0-9]", "", text) for text in texts] for texts in required]
         return [texts for texts in required if all(map(str.strip, texts))]
 
@@ -64,8 +64,8 @@ class Wording(NamedTuple):
 class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
 
-    `event` is the entry's `kind:`. The other fields are named after its keys, which
-    `messages/README.txt` explains in full."""
+    `event` is the entry's `kind:`. The other fields have the values of its keys, which
+    `messages/README.txt` explains in full. The name of a key is the stored name of its field."""
 
     event: str
     name: str
@@ -108,7 +108,7 @@ class MessageKind(NamedTuple):
     then: str = ""
     """A kind that must follow within a minute for the message to count."""
     undone: str = ""
-    """A kind that cancels the lines with the same values, if it comes before the kind in `then`."""
+    """A kind that cancels the lines with the same values, if it comes before the kind that must follow."""
     unless: str = ""
     """The kinds that make the message harmless if one of them is logged within a minute of it."""
     warns: bool = False
@@ -224,6 +224,7 @@ def _parse_entry(block: str) -> MessageKind:
     event = block.partition("\n")[0]
     fields: dict[str, Any] = {"name": event}
     wordings: list[Wording] = []
+    field_of_key = fields_by_stored_name(MessageKind)
     for key, value in re.findall(r"(?m)^(\w+): (.*)", block):
         if key == "match":
             # The clue is the longest literal text of the pattern.
@@ -234,7 +235,8 @@ def _parse_entry(block: str) -> MessageKind:
             wordings[-1].samples.append((line, values))
         else:
             # The value gets the type of the field's default: `yes` becomes True, and `3` a number.
-            fields[key] = type(MessageKind._field_defaults.get(key, ""))(value)
+            field = field_of_key[key]
+            fields[field] = type(MessageKind._field_defaults.get(field, ""))(value)
     return MessageKind(event, wordings=wordings, **fields)
 
 
@@ -247,8 +249,6 @@ def _literal_texts(pattern: str) -> list[str]:
     # Split at everything that is not literal: an optional or repeated character, a dot, `+` or an anchor.
     return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", flattened.lower())
 
-
-# Explanations: what a message of a daemon or an agent means, and what to do about it.
 
 _PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
 _OPTIONAL = re.compile(r"<<(.*?)>>")
@@ -266,7 +266,6 @@ class MessageExplanation(NamedTuple):
     sentence: str
     """What is wrong, as a sentence for a finding."""
     next_step: str
-    """The next step."""
     causes: Condition
     """The conditions for which the message gives the reason; empty if it only reports a symptom, which is
     then in `shows`."""
@@ -284,7 +283,7 @@ def explain_message(message: str, resource: str = "", node: str = "") -> Message
     # Otherwise an agent that cannot decrypt something would be taken for a problem with corosync's key.
     of_daemons = () if resource else match_line(message, "node")
     for kind, values in (*islice(match_line(message, "cause"), 1), *of_daemons):
-        # A kind with `then` counts only if a second message follows, which a single line cannot show.
+        # A single line cannot show that a second message has followed.
         if kind.causes and not kind.then:
             meaning = explain_kind(
                 kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
@@ -298,15 +297,15 @@ def explain_kind(
 ) -> MessageExplanation | None:
     """Returns the explanation of the kind of message called `name`, with `values` filled in.
 
-    The result is None if the kind has no `says` text, or if only another release of hadoctor knows it.
+    The result is None if the kind has no explanation, or if only another release of hadoctor knows it.
     `nodes` has the node names by ID."""
     kind = message_kinds().get(name)
     if kind is None or not kind.says:
         return None
-    says = _fill_template(kind.says, values, nodes or {}, quote=False)
-    do = _fill_template(kind.do, values, {}, quote=True)
+    sentence = _fill_template(kind.says, values, nodes or {}, quote=False)
+    next_step = _fill_template(kind.do, values, {}, quote=True)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
-    return MessageExplanation(kind.name, says, do, caused, shown, kind.owned)
+    return MessageExplanation(kind.name, sentence, next_step, caused, shown, kind.owned)
 
 
 def reports_loss_of_quorum(name: str) -> bool:
@@ -344,7 +343,7 @@ def _parse_conditions(names: str) -> Condition:
 def _fill_template(
     text: str, values: Mapping[str, str], nodes: Mapping[str, str], *, quote: bool
 ) -> str:
-    """Fills the placeholders of a `says` or `do` text. With `quote`, values are quoted for the shell."""
+    """Fills the placeholders of a text of the catalogue. With `quote`, values are quoted for the shell."""
 
     def optional(part: re.Match[str]) -> str:
         return part[1] if all(values.get(name) for name, _ in _PLACEHOLDER.findall(part[1])) else ""

@@ -1,4 +1,4 @@
-"""Turns the records of a log into events, and finds the lines that say what went wrong."""
+"""Turns the records of a log into events: the lines that match a known message, with their secrets masked."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from hadoctor.facts.logs.catalogue import MessageExplanation as MessageExplanation
 from hadoctor.facts.logs.catalogue import (
-    MessageExplanation,
     MessageKind,
     Use,
-    explain_kind,
-    explain_message,
-    kind_of_symptom,
     match_line,
     message_kinds,
 )
+from hadoctor.facts.logs.catalogue import explain_kind as explain_kind
+from hadoctor.facts.logs.catalogue import explain_message as explain_message
+from hadoctor.facts.logs.catalogue import kind_of_symptom as kind_of_symptom
 from hadoctor.facts.logs.failures import (
     EXIT_REASON,
     HARMLESS,
@@ -41,22 +41,6 @@ from hadoctor.facts.logs.records import DAY, QUARTER_HOUR, Record, wall_time
 from hadoctor.facts.logs.unread import Trouble, after_level, states_level, trouble_in
 from hadoctor.host_name import short_name
 from hadoctor.util.secrets import mask_secrets
-
-__all__ = [
-    "UNKNOWN_AGENT_ERROR",
-    "UNKNOWN_ERROR",
-    "Complaint",
-    "Event",
-    "MessageExplanation",
-    "error_lines",
-    "explain_kind",
-    "explain_message",
-    "kind_of_symptom",
-    "quote_best_line",
-    "strip_log_prefix",
-]
-
-# Events: the records that match a known message.
 
 LOOKBACK_SECONDS = 72 * 3600
 """How far back the logs are read, in seconds."""
@@ -109,7 +93,7 @@ def read_events(
         before = tuple(last_lines)
         if corosync_line := _COROSYNC_MESSAGE.search(line):
             last_lines.append(corosync_line[1].strip())
-        for kind, masked_line, matched in _masked_matches(line, "history" if history else "node"):
+        for kind, masked_line, matched in masked_matches(line, "history" if history else "node"):
             values = dict(matched)
             # The scheduler logs old failures again whenever it runs. Such a line states when the failure
             # happened, and that time is used, so that the failure does not look new.
@@ -137,7 +121,7 @@ def _context(lines: tuple[str, ...]) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=2048)
-def _masked_matches(line: str, use: Use) -> list[tuple[MessageKind, str, Mapping[str, str]]]:
+def masked_matches(line: str, use: Use) -> list[tuple[MessageKind, str, Mapping[str, str]]]:
     """Returns the kinds that match a line, each with the masked line and its values.
 
     The cache helps because, in the journal and in syslog, a repeated message is the same `line` each
@@ -161,15 +145,12 @@ def _mask_secrets(line: str) -> str:
     return mask_secrets(line.encode("utf-8", "replace")).decode("utf-8", "replace")
 
 
-# Complaints: what went wrong according to log lines that the user pasted. Nothing else shows the current
-# state, so every known message counts, unless a later one cancels it.
-
 RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
 UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
 """The kinds for lines that look like trouble, but that the catalogue cannot explain."""
-MAX_UNREAD_LINES = 5
-MAX_UNREAD_PER_PROGRAM = 3
+MAX_UNRECOGNISED_LINES = 5
+MAX_UNRECOGNISED_PER_PROGRAM = 3
 """How many such lines are quoted, in all and of one program. The same limit applies to each agent."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
@@ -221,9 +202,6 @@ def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ())
     routine = frozenset(output_of_successes(records))
     accounted = set(routine)
     for number, event in enumerate(timeline):
-        # An entry of the catalogue can name other kinds of messages: a later one in `until` resolves it, a
-        # nearby one in `unless` makes it harmless, and the one in `then` must follow for it to count. `says`
-        # is its explanation.
         kind = catalogue[event.kind]
         resolved = any(last_position.get(name, -1) > number for name in kind.until.split())
         expected = event.number in routine or any(
@@ -238,21 +216,20 @@ def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ())
         ):
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
-    unread = [record for position, record in enumerate(records) if position not in accounted]
-    unread += (record for record in strangers if not _is_harmless(record.line))
+    unrecognised = [record for position, record in enumerate(records) if position not in accounted]
+    unrecognised += (record for record in strangers if not _is_harmless(record.line))
     # Several lines repeat what an agent said, but only some of them name its resource. If a kind has a
     # group with a resource, its group without one is a duplicate, and is dropped.
     named = {name for name, subject in groups if subject}
     groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
     summaries = (_summarize_events(catalogue[name], group) for (name, _), group in groups.items())
-    # `enough` is the lowest number of occurrences that matters.
     known = [summary for summary in summaries if summary.times >= catalogue[summary.kind].enough]
-    return [*known, *_unread_complaints(unread)]
+    return [*known, *_unrecognised_complaints(unrecognised)]
 
 
 def is_unrecognised(complaint: Complaint) -> bool:
     """Returns whether a complaint only quotes a line that looks like trouble, but that the catalogue cannot
-    explain. This module calls such lines "unread"."""
+    explain."""
     return complaint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
 
 
@@ -277,53 +254,60 @@ def _is_harmless(line: str) -> bool:
 
 
 def _is_expected(event: Event, kind: MessageKind) -> bool:
-    """Returns whether an agent logged this message below the level ERROR, where it is no sign of a problem. A
-    kind with `warns` counts even then."""
+    """Returns whether an agent logged this message below the level ERROR, where it is no sign of a problem
+    for most kinds."""
     return kind.use == "cause" and not kind.warns and bool(re.search(_NO_ERROR, event.line))
 
 
-def _unread_complaints(records: Sequence[Record]) -> list[Complaint]:
+def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
     """Returns the lines that look like trouble, the earliest of the most severe first. The lines of a
     resource's agent stay together, in the order of `rank_agent_lines`."""
     distinct: dict[str, Record] = {}
     for record in sorted(records, key=lambda record: record.time or float("inf")):
         distinct.setdefault(re.sub(r"\d+", "", record.line), record)
     runs: dict[tuple[str, str], dict[AgentLine, Record]] = {}
-    leads: list[tuple[Trouble, Record, list[Complaint]]] = []
+    suspects: list[tuple[Trouble, Record, list[Complaint]]] = []
     for record in distinct.values():
         trouble = trouble_in(record.line)
         if EXIT_REASON in record.line:
             trouble = Trouble.ERROR
-        if said := parse_agent_line(record):
+        if output := parse_agent_line(record):
             # Agents print much that is harmless to standard error, so such a line counts only if its own text
             # looks like trouble.
-            if said.is_reason or (trouble_in(said.text) if said.is_stderr else trouble):
-                runs.setdefault((said.resource, said.pid), {})[said] = record
+            if output.is_reason or (trouble_in(output.text) if output.is_stderr else trouble):
+                runs.setdefault((output.resource, output.pid), {})[output] = record
         elif trouble:
-            leads.append((trouble, record, []))
+            suspects.append((trouble, record, []))
     worst_runs: dict[str, tuple[Trouble, Record, list[Complaint]]] = {}
     for (resource, _), run in runs.items():
-        has_error = any(said.is_reason or (said.is_error and not said.is_stderr) for said in run)
+        has_error = any(
+            output.is_reason or (output.is_error and not output.is_stderr) for output in run
+        )
         trouble = Trouble.ERROR if has_error else Trouble.WARNING
         if resource not in worst_runs or trouble > worst_runs[resource][0]:
             quotes = [
-                _quote(UNKNOWN_AGENT_ERROR, run[said], said.text, resource)
-                for said in rank_agent_lines(list(run))
+                _quote(UNKNOWN_AGENT_ERROR, run[output], output.text, resource)
+                for output in rank_agent_lines(list(run))
             ]
             worst_runs[resource] = trouble, next(iter(run.values())), quotes
     order = {id(record): position for position, record in enumerate(distinct.values())}
-    leads = sorted((*leads, *worst_runs.values()), key=lambda lead: (-lead[0], order[id(lead[1])]))
+    suspects = sorted(
+        (*suspects, *worst_runs.values()), key=lambda suspect: (-suspect[0], order[id(suspect[1])])
+    )
     quoted: Counter[str] = Counter()
     complaints: list[Complaint] = []
-    for _, record, quotes in leads:
+    for _, record, quotes in suspects:
         if quotes:
             complaints += quotes
-        elif quoted.total() < MAX_UNREAD_LINES and quoted[record.program] < MAX_UNREAD_PER_PROGRAM:
+        elif (
+            quoted.total() < MAX_UNRECOGNISED_LINES
+            and quoted[record.program] < MAX_UNRECOGNISED_PER_PROGRAM
+        ):
             quoted[record.program] += 1
             complaints.append(
                 _quote(UNKNOWN_ERROR, record, strip_log_prefix(after_level(record.line)))
             )
-    return complaints[: MAX_UNREAD_LINES * MAX_QUOTED_LINES]
+    return complaints[: MAX_UNRECOGNISED_LINES * MAX_QUOTED_LINES]
 
 
 def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complaint:
@@ -336,8 +320,8 @@ def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complain
 def _cancelled_positions(
     timeline: Sequence[Event], catalogue: Mapping[str, MessageKind]
 ) -> Iterator[int]:
-    """Yields the positions of the events that a later message (`kind.undone`) cancelled before their
-    consequence (`kind.then`) was logged."""
+    """Yields the positions of the events that a later message cancelled before their consequence was
+    logged."""
     for kind in (entry for entry in catalogue.values() if entry.undone):
         pending: dict[frozenset[tuple[str, str]], list[int]] = {}
         for number, event in enumerate(timeline):
@@ -354,11 +338,11 @@ def _line_events(line: str) -> list[Event]:
     """Returns the events of a line without their time: the first cause that it names, and every other kind
     that it matches. Cached, as logs are repetitive."""
     events: dict[str, Event] = {}
-    for kind, masked_line, values in _masked_matches(line, "cause")[:1]:
+    for kind, masked_line, values in masked_matches(line, "cause")[:1]:
         if named := re.search(_RESOURCE, masked_line):
             values = {"resource": named[named.lastindex or 0], **values}
         events[kind.event] = _short_event(kind, masked_line, values)
-    for kind, masked_line, values in _masked_matches(line, "history"):
+    for kind, masked_line, values in masked_matches(line, "history"):
         # A line has only one cause, which the loop above has chosen, so no further cause is added here.
         if "cause" not in kind.use or not kind.says:
             events.setdefault(kind.event, _short_event(kind, masked_line, values))
@@ -397,8 +381,8 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
         for key in values:
             values[key] = " ".join(sorted({event.values[key] for event in together})[:8])
     # Several daemons and logs have the same event, so lines from the same second count once. A line without
-    # a time gets a unique negative number instead. Events with different `apart` values are counted
-    # separately, and the highest count is used.
+    # a time gets a unique negative number instead. Of events that are counted separately, the highest
+    # count is used.
     moments = {
         (int(event.time) or -number, *map(event.values.get, kind.apart.split()))
         for number, event in enumerate(group)
@@ -408,8 +392,6 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
     return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 
-
-# Failed actions in a log that is given as text, and what `failures.read_action` finds out about them.
 
 MAX_EXPLAINED_ACTIONS = 20
 _UNIT_OF_CLUSTER = re.compile(
@@ -494,9 +476,10 @@ def _agent_in_log(action: FailedAction, records: Sequence[Record]) -> str:
             units[named[1]] = record.time
     # The logs do not say which unit a resource manages: it has a similar name, or is the only one.
     alike = [unit for unit in units if unit.partition("@")[0].lower() in action.resource.lower()]
-    is_unit = action.exit_reason in UNIT_STATES
     # Without a similar name, a unit is only guessed if the exit reason is the state of a unit.
-    guesses = alike or ([*units] if len(units) == 1 else [action.resource]) * is_unit
+    guesses = alike
+    if not alike and action.exit_reason in UNIT_STATES:
+        guesses = [*units] if len(units) == 1 else [action.resource]
     return f"systemd:{guesses[0]}" if guesses else ""
 
 
@@ -509,7 +492,7 @@ def logged_values(log: ActionLog) -> dict[str, str]:
         "logged": line.text,
         "log": line.origin,
         "logged_before": f"{max(log.time - line.time, 0) if line.time else 0:.3f}",
-        "by_service": "yes" * log.by_service,
+        "by_service": "yes" if log.by_service else "",
         "ending": log.ending,
     }
 
@@ -521,19 +504,19 @@ def with_action_logs(node: NodeLog, logs: Iterable[ActionLog]) -> NodeLog:
         by_action.setdefault((log.resource, log.task), []).append(log)
 
     def explained(event: Event) -> Event:
+        if event.kind != "result":
+            return event
         key = event.values.get("resource", ""), event.values.get("task", "")
-        for log in by_action.get(key, ()) if event.kind == "result" else ():
+        for log in by_action.get(key, ()):
             # The two times may have been read in different zones, which differ by quarter hours.
-            apart = (event.time - log.time + QUARTER_HOUR / 2) % QUARTER_HOUR - QUARTER_HOUR / 2
-            is_same = abs(apart) <= 1 and abs(event.time - log.time) < DAY
+            offset = (event.time - log.time + QUARTER_HOUR / 2) % QUARTER_HOUR - QUARTER_HOUR / 2
+            is_same = abs(offset) <= 1 and abs(event.time - log.time) < DAY
             if is_same and event.values.get("where") == log.node:
                 return event._replace(values={**event.values, **logged_values(log)})
         return event
 
     return node._replace(events=tuple(map(explained, node.events))) if by_action else node
 
-
-# Finds the reason among the last lines of a program that failed, whatever their wording.
 
 MAX_HEADLINE_QUOTE = 160
 """The maximum number of characters that a headline quotes."""

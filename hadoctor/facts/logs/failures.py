@@ -93,29 +93,29 @@ def read_action(
     """Returns why an action failed. `cluster` has the lines of Pacemaker and its agents, `journal` those of
     systemd and the service, and `files` are the service's own logs."""
     runs = list(executions(cluster.records, action.resource))
-    run = _find_execution(action, runs)
+    run = find_execution(action, runs)
     if action.overwritten and not run:
         return ActionLog(action.resource, action.task, 0.0)
     # The status calls a probe a monitor.
     action = action._replace(task=run.task) if run else action
     ended, node = (run.ended, run.node) if run else (action.time, "")
     has_agent = (action.noticed or action.seconds) and not action.unit
-    by_agent = _agent_output(action, cluster.records, runs, run) if has_agent else []
-    by_unit, ending = _unit_run(action, journal.records, ended) if action.unit else ([], "")
+    by_agent = telling_agent_lines(action, cluster.records, runs, run) if has_agent else []
+    by_unit, ending = unit_run(action, journal.records, ended) if action.unit else ([], "")
     sources = [LogRecords(journal.origin, by_unit)] if action.unit else []
     if run or ended:
         began, until = _period(action, runs, run, ended)
         own = [record for record in journal.records if record.program in action.processes]
-        for log in (*([] if action.unit else [LogRecords(journal.origin, own)]), *files):
+        for log in files if action.unit else (LogRecords(journal.origin, own), *files):
             # What a service also logs when it works is not why it failed.
             usual = _shapes(_usual_records(log.records, action.task, runs, began))
             during = [record for record in log.records if began <= record.time <= until]
             # Of a long period, only the beginning and the end are kept.
             during[_PERIOD_LINES_MAX:-_PERIOD_LINES_MAX] = []
-            fresh = [record for record in during if _shape(record.line) not in usual]
+            fresh = [record for record in during if message_shape(record.line) not in usual]
             sources.append(LogRecords(log.origin, fresh))
     # The lines of the service itself that the agent has passed on in its output.
-    relayed = [Record(line.time, line.text) for line in by_agent if _SERVICE_MARK.search(line.text)]
+    relayed = [Record(line.time, line.text) for line in by_agent if SERVICE_LINE.search(line.text)]
     if action.task == "monitor" and not (action.timed_out or relayed):
         stop = _stop_request(action, sources, runs)
         if stop and ending != CRASHED:
@@ -126,21 +126,21 @@ def read_action(
     errors = [
         line
         for number, log in enumerate(sources)
-        for line in _errors(log, severe=severe and not (action.unit and not number))
+        for line in errors_in(log, severe=severe and not (action.unit and not number))
     ]
     if severe and not errors and not action.timed_out:
-        errors = [line for log in sources for line in _errors(_local_requests(log, ended))]
-    errors = _errors(LogRecords(cluster.origin, relayed)) + errors
-    specific = [line for line in errors if not _SUMMARY.search(line.text)]
+        errors = [line for log in sources for line in errors_in(_local_requests(log, ended))]
+    errors = errors_in(LogRecords(cluster.origin, relayed)) + errors
+    specific = [line for line in errors if not CONSEQUENCE.search(line.text)]
     others = [
         LoggedLine(line.text, cluster.origin, line.time)
         for line in by_agent
-        if not _SERVICE_MARK.search(line.text)
+        if not SERVICE_LINE.search(line.text)
     ]
     lines = (
-        specific or _last_words(by_unit, journal.origin, crashed=bool(ending)) or [*others, *errors]
+        specific or last_words(by_unit, journal.origin, crashed=bool(ending)) or [*others, *errors]
     )
-    if severe and not ending and any(_CRASH.search(line.text) for line in errors):
+    if severe and not ending and any(CRASH.search(line.text) for line in errors):
         ending = CRASHED
     distinct = {line.text: line for line in reversed(lines)}
     best = tuple(line for line in lines if distinct[line.text] is line)[:MAX_QUOTED_LINES]
@@ -162,18 +162,16 @@ def informative_reason(exit_reason: str) -> str:
 
 def end_of(action: FailedAction, records: Sequence[Record]) -> float:
     """Returns when Pacemaker logged the result of an action; 0 if the records do not have it."""
-    run = _find_execution(action, list(executions(records, action.resource)))
+    run = find_execution(action, list(executions(records, action.resource)))
     return run.ended if run else 0.0
 
 
-# When Pacemaker ran which action.
-
-_REQUEST = re.compile(
+REQUEST_LINE = re.compile(
     r"Requesting local execution of (\w+) operation for ([\w.-]{1,200})(?::\d+)? on "
     r"|Initiating (?:action \d+: )?(\w+) (?:operation )?([\w.-]{1,200})_\w{1,20}_\d+"
     r" (?:locally|on \S+ \(local)"
 )
-_RESULT = re.compile(
+RESULT_LINE = re.compile(
     r"Result of (\w+) operation for ([\w.-]{1,200})(?::\d+)? on (\S+): (?:\d+ \()?([A-Za-z][^|]*)"
 )
 _SUCCESS = re.compile(r"(?i)(?:ok|cancelled|pending|master|promoted|ocf_degraded)\b(?! \(failed)")
@@ -209,7 +207,7 @@ def executions(records: Sequence[Record], resource: str = "") -> Iterator[Execut
     for position, record in enumerate(records):
         if resource not in record.line or " operation " not in record.line:
             continue
-        request, result = _REQUEST.search(record.line), _RESULT.search(record.line)
+        request, result = REQUEST_LINE.search(record.line), RESULT_LINE.search(record.line)
         if request:
             requested[request[2] or request[4], request[1] or request[3]] = record.time
         elif result and resource in ("", result[2]):
@@ -232,7 +230,7 @@ def executions(records: Sequence[Record], resource: str = "") -> Iterator[Execut
             )
 
 
-def _find_execution(action: FailedAction, runs: Sequence[Execution]) -> Execution | None:
+def find_execution(action: FailedAction, runs: Sequence[Execution]) -> Execution | None:
     """Returns the failed execution that is nearest in time. The cluster status shows when an agent's action
     began, but when a systemd unit's action ended, so both times are compared."""
 
@@ -288,16 +286,14 @@ def _usual_records(
             yield from during[:_PERIOD_LINES_MAX]
 
 
-def _shape(line: str) -> str:
+def message_shape(line: str) -> str:
     """Returns the message of a line without digits and blanks, so that repeated messages compare equal."""
     return re.sub(r"[\d\s]+", "", message_of(line))
 
 
 def _shapes(records: Iterable[Record]) -> set[str]:
-    return {_shape(record.line) for record in records if trouble_in(record.line)}
+    return {message_shape(record.line) for record in records if trouble_in(record.line)}
 
-
-# What an agent has logged and printed.
 
 EXIT_REASON = "ocf-exit-reason:"
 _AGENT_LOG = re.compile(
@@ -341,8 +337,8 @@ def parse_agent_line(record: Record) -> AgentLine | None:
     match = _STDERR_LOG.search(record.line)
     if match:
         text, is_reason = match[5].replace(EXIT_REASON, "", 1).strip(), EXIT_REASON in match[5]
-        said = AgentLine(match[1], match[3] or match[4], text, True, True, is_reason, match[2])
-        return said if text not in ("", "-- empty --") else None
+        parsed = AgentLine(match[1], match[3] or match[4], text, True, True, is_reason, match[2])
+        return parsed if text not in ("", "-- empty --") else None
     match = _REPEATED_REASON.search(record.line)
     if match:
         return AgentLine(match[1] or match[3], "", match[2] or match[4], is_reason=True)
@@ -359,11 +355,13 @@ def output_of_successes(records: Sequence[Record]) -> Iterator[int]:
     runs = list(executions(records))
     failed = {run.resource for run in runs if run.failed}
     successes = {run.position: run for run in runs if run.resource not in failed}
+    if not successes:
+        return
     since_result: dict[str, list[tuple[int, AgentLine]]] = {}
     last_task: dict[str, str] = {}
     # A recurring monitor prints the same again, but only its first result is logged.
     usual: set[tuple[str, str]] = set()
-    for position, record in enumerate(records if successes else ()):
+    for position, record in enumerate(records):
         run = successes.get(position)
         if run:
             last_task[run.resource] = run.task
@@ -377,15 +375,15 @@ def output_of_successes(records: Sequence[Record]) -> Iterator[int]:
             if run.task == "probe":
                 yield position
         elif any(mark in record.line for mark in ("output [", "stderr [", "ERROR", "WARNING")):
-            whole, said = _WHOLE_OUTPUT.search(record.line), parse_agent_line(record)
+            whole, parsed = _WHOLE_OUTPUT.search(record.line), parse_agent_line(record)
             if whole:
                 # The controller repeats the output of a probe after its result.
                 if last_task.get(whole[1]) == "probe" and "_monitor_0" in record.line:
                     yield position
-            elif said and (said.resource, said.text) in usual:
+            elif parsed and (parsed.resource, parsed.text) in usual:
                 yield position
-            elif said:
-                since_result.setdefault(said.resource, []).append((position, said))
+            elif parsed:
+                since_result.setdefault(parsed.resource, []).append((position, parsed))
 
 
 def rank_agent_lines(run: Sequence[AgentLine]) -> list[AgentLine]:
@@ -405,7 +403,7 @@ def _agent_lines(records: Iterable[Record], resource: str) -> Iterator[AgentLine
         if resource not in record.line:
             continue
         whole = _WHOLE_OUTPUT.search(record.line)
-        said = parse_agent_line(record)
+        parsed = parse_agent_line(record)
         if whole and whole[1] == resource:
             # The last piece of a line that was cut off is incomplete.
             pieces = whole[3].split("\\n")
@@ -413,12 +411,12 @@ def _agent_lines(records: Iterable[Record], resource: str) -> Iterator[AgentLine
                 plain = text.replace(EXIT_REASON, "", 1).strip()
                 is_reason = EXIT_REASON in text
                 yield AgentLine(resource, "", plain, True, True, is_reason, whole[2], record.time)
-        elif said and said.resource == resource:
-            for text in _EMBEDDED_LINE.split(said.text):
-                yield said._replace(text=text.strip(), time=record.time)
+        elif parsed and parsed.resource == resource:
+            for text in _EMBEDDED_LINE.split(parsed.text):
+                yield parsed._replace(text=text.strip(), time=record.time)
 
 
-def _agent_output(
+def telling_agent_lines(
     action: FailedAction,
     records: Sequence[Record],
     runs: Sequence[Execution],
@@ -432,24 +430,24 @@ def _agent_output(
         # Pacemaker cuts a long reason off.
         return bool(reason) and line.text.startswith(reason)
 
-    def said_in(part: Iterable[Record]) -> list[AgentLine]:
+    def agent_lines_in(part: Iterable[Record]) -> list[AgentLine]:
         lines = _agent_lines(part, action.resource)
         return [line for line in lines if line.text and line.task in ("", task)]
 
     later = [record for record in records if not 0 < record.time < action.time - 2 * SLACK_SECONDS]
     if action.seconds:
         began = action.time - action.seconds - SLACK_SECONDS
-        lines = said_in(record for record in records if record.time >= began)
+        lines = agent_lines_in(record for record in records if record.time >= began)
     elif run and not (action.timed_out and not run.began):
         part = _records_of(run, records, runs)
         # What the agent also prints when it succeeds is not why it failed.
         successes = [other for other in runs if other.task == run.task and not other.failed][-3:]
         usual = {
-            _shape(line.text)
+            message_shape(line.text)
             for other in successes
-            for line in said_in(_records_of(other, records, runs))
+            for line in agent_lines_in(_records_of(other, records, runs))
         }
-        lines = [line for line in said_in(part) if _shape(line.text) not in usual]
+        lines = [line for line in agent_lines_in(part) if message_shape(line.text) not in usual]
         if not lines and not informative_reason(reason):
             fenced = filter(None, (_FENCE_AGENT_LOG.search(record.line) for record in part))
             lines = [AgentLine(action.resource, "", message_of(match[1])) for match in fenced]
@@ -458,11 +456,11 @@ def _agent_output(
         killed = re.compile(operation + r"(?:\[|:| process \(PID )(\d+)\W{1,4}timed out")
         matches = filter(None, (killed.search(record.line) for record in later))
         pid = next((match[1] for match in matches), None)
-        lines = [line for line in said_in(records) if line.pid == pid]
+        lines = [line for line in agent_lines_in(records) if line.pid == pid]
     else:
         # Without Pacemaker's lines, the action is the first process that logged its exit reason.
         by_pid: dict[str, list[AgentLine]] = {}
-        for line in said_in(later):
+        for line in agent_lines_in(later):
             by_pid.setdefault(line.pid, []).append(line)
         failed = (
             lines
@@ -471,7 +469,7 @@ def _agent_output(
         )
         lines = next(failed, [])
     lines = [line for line in lines if line.text and not HARMLESS.search(line.text)]
-    relayed = [line for line in lines if _SERVICE_MARK.search(line.text)]
+    relayed = [line for line in lines if SERVICE_LINE.search(line.text)]
     lines = [line for line in lines if not is_reason(line) and line not in relayed]
     own = [line for line in lines if not line.is_stderr]
     if action.timed_out:
@@ -493,7 +491,7 @@ def _records_of(
     last = run.position
     for record in records[run.position + 1 : run.position + 200]:
         is_next = run.resource in record.line and (
-            _REQUEST.search(record.line) or _RESULT.search(record.line)
+            REQUEST_LINE.search(record.line) or RESULT_LINE.search(record.line)
         )
         if is_next or record.time > run.ended + SLACK_SECONDS:
             break
@@ -506,19 +504,17 @@ def _records_of(
     return [*during, *(record for record in after if not _AGENT_LOG.search(record.line))]
 
 
-# What systemd and the program of a unit have logged.
-
 _UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
 _UNIT_STARTS = re.compile(r"Start(?:ing|ed) (?!request)")
 _UNIT_ENDS = re.compile(r"Stopped |Deactivated successfully|Succeeded\.")
 _UNIT_STOPS = re.compile(r"Stopping ")
 
 
-def _by_systemd(record: Record, pattern: re.Pattern[str]) -> bool:
+def _is_from_systemd(record: Record, pattern: re.Pattern[str]) -> bool:
     return record.program == "systemd" and bool(pattern.search(record.line))
 
 
-def _unit_run(
+def unit_run(
     action: FailedAction, records: Sequence[Record], when: float
 ) -> tuple[list[Record], str]:
     """Returns the records of the unit's run that ended at about `when`, and CRASHED if it died."""
@@ -526,7 +522,8 @@ def _unit_run(
     ends = [
         number
         for number, record in enumerate(records)
-        if _by_systemd(record, _UNIT_FAILS) or (monitor and _by_systemd(record, _UNIT_ENDS))
+        if _is_from_systemd(record, _UNIT_FAILS)
+        or (monitor and _is_from_systemd(record, _UNIT_ENDS))
     ]
     if action.timed_out or not ends:
         # The unit was still starting or stopping.
@@ -539,7 +536,7 @@ def _unit_run(
         end = ends[-1]
     if end is None or (when and abs(records[end].time - when) > MAX_FAILURE_DELAY):
         return [], ""
-    starts = [n for n in range(end) if _by_systemd(records[n], _UNIT_STARTS)]
+    starts = [n for n in range(end) if _is_from_systemd(records[n], _UNIT_STARTS)]
     # A unit that systemd considers started at once logs "Starting", its first lines, and "Started".
     begin = starts[-1] if starts else 0
     if action.task == "start" and starts[1:] and "Starting " in records[starts[-2]].line:
@@ -547,28 +544,28 @@ def _unit_run(
     run = list(records[begin : end + 1])
     if action.task != "start":
         # A service that was running may have logged old errors.
-        stops = [record.time for record in run if _by_systemd(record, _UNIT_STOPS)]
+        stops = [record.time for record in run if _is_from_systemd(record, _UNIT_STOPS)]
         earliest = min([records[end].time - FINAL_SECONDS, *stops])
         run = [record for record in run if record.time >= earliest]
-    died = any(_by_systemd(record, _UNIT_FAILS) for record in run)
-    stopped = any(_by_systemd(record, _UNIT_STOPS) for record in run)
+    died = any(_is_from_systemd(record, _UNIT_FAILS) for record in run)
+    stopped = any(_is_from_systemd(record, _UNIT_STOPS) for record in run)
     return run, CRASHED if monitor and died and not stopped else ""
 
 
-def _last_words(run: Sequence[Record], origin: str, *, crashed: bool) -> list[LoggedLine]:
+def last_words(run: Sequence[Record], origin: str, *, crashed: bool) -> list[LoggedLine]:
     """Returns the last two lines of a service that logged no error, or else what systemd said about its
     end. If a running service was killed, only systemd's lines about the kill are returned."""
     own = [record for record in run if record.program != "systemd"]
     ends = [record for record in run if record.program == "systemd"]
     ends = [record for record in ends if not _UNIT_STARTS.search(record.line)]
-    killed = [record for record in ends if crashed and _CRASH.search(record.line)]
+    killed = [record for record in ends if crashed and CRASH.search(record.line)]
     # `[:-3:-1]` is the last two lines, the last one first.
     chosen = killed or own[:-3:-1] or ends[:MAX_QUOTED_LINES]
-    lines = (LoggedLine(message_of(_text(record)), origin, record.time) for record in chosen)
+    lines = (
+        LoggedLine(message_of(without_program(record)), origin, record.time) for record in chosen
+    )
     return [line for line in lines if line.text]
 
-
-# A service that was told to stop.
 
 _STOP_REQUEST = re.compile(
     r"^systemd: Stopping |Normal shutdown|received (?:fast|smart|immediate) shutdown request"
@@ -590,11 +587,9 @@ def _stop_request(
                 (began if is_exact else began // 1) <= record.time <= ended
                 for began, ended in asked
             ):
-                return LoggedLine(message_of(_text(record)), log.origin, record.time)
+                return LoggedLine(message_of(without_program(record)), log.origin, record.time)
     return None
 
-
-# The real errors among the lines of a service, whatever their wording.
 
 SYSTEM_ERROR = re.compile(
     r"\w(?:Error|Exception): |no such (?:file|device)|permission denied|not permitted|already in use"
@@ -614,7 +609,7 @@ HARMLESS = re.compile(
 )
 """Messages that explain nothing. Healthy services log most of them; fence agents end every error with
 "Please use '-h'"; and an SQL statement may contain any data."""
-_SUMMARY = re.compile(
+CONSEQUENCE = re.compile(
     r"(?i)^aborting$|errors?(?:\(s\))? found in configuration"
     r"|configuration file \S+ (?:test failed|contains err)"
     r"|main process exited|control process exited|failed with result|^failed to start \S+(?: - |\.$)"
@@ -625,10 +620,10 @@ _SUMMARY = re.compile(
 _ERROR_WORDS = re.compile(
     r"(?i)\b(?:unknown|unrecognized|syntax error|bad directive|wrong|illegal|not allowed|unexpected)\b"
 )
-_CRASH = re.compile(
+CRASH = re.compile(
     r"(?i)code=(?:killed|dumped)|(?:got|by|on) signal|oom.kill|out of memory|segfault|segmentation fault"
 )
-_SERVICE_MARK = re.compile(
+SERVICE_LINE = re.compile(
     r"\[(?:emerg|alert|crit|ALERT|ERROR)\]|\b(?:LOG|FATAL|PANIC):  |\bAH\d{5}: |Syntax error on line"
 )
 """Matches a line of a service in the output of its agent."""
@@ -677,7 +672,7 @@ def message_of(line: str) -> str:
     return text
 
 
-def _text(record: Record) -> str:
+def without_program(record: Record) -> str:
     # A line from a shared log (the journal or syslog) begins with its program.
     return record.line.partition(": ")[2] if record.is_from_shared_log else record.line
 
@@ -685,14 +680,14 @@ def _text(record: Record) -> str:
 def first_errors(lines: Iterable[str]) -> tuple[str, ...]:
     """Returns the errors in the output of a service, cleaned by `message_of`. Those that only report the
     consequence of another error come last."""
-    errors = _errors(LogRecords("", [Record(0, line) for line in lines]))
-    ranked = sorted(errors, key=lambda line: bool(_SUMMARY.search(line.text)))
+    errors = errors_in(LogRecords("", [Record(0, line) for line in lines]))
+    ranked = sorted(errors, key=lambda line: bool(CONSEQUENCE.search(line.text)))
     return tuple(dict.fromkeys(line.text for line in ranked))[:MAX_QUOTED_LINES]
 
 
-def _errors(log: LogRecords, *, severe: bool = False) -> list[LoggedLine]:
+def errors_in(log: LogRecords, *, severe: bool = False) -> list[LoggedLine]:
     """Returns the errors of a log in their order. With `severe`, only those that can end a service."""
-    texts = [_text(record).strip() for record in log.records]
+    texts = [without_program(record).strip() for record in log.records]
     errors, position = [], 0
     while position < len(texts):
         record, text, taken = log.records[position], texts[position], 1
@@ -704,24 +699,24 @@ def _errors(log: LogRecords, *, severe: bool = False) -> list[LoggedLine]:
         message = " ".join(map(message_of, texts[position : position + taken]))
         position += taken
         trouble = trouble_in(text)
-        counts: object
+        is_error: object
         if severe:
             # In PostgreSQL, FATAL ends only one session.
             is_critical = trouble is Trouble.CRITICAL and "FATAL:  " not in text
-            counts = is_critical or _CRASH.search(text) or _FULL.search(text)
+            is_error = is_critical or CRASH.search(text) or _EXHAUSTED.search(text)
         elif states_level(text):
-            counts = trouble >= Trouble.ERROR or (
+            is_error = trouble >= Trouble.ERROR or (
                 trouble is Trouble.WARNING and SYSTEM_ERROR.search(text)
             )
         else:
-            counts = trouble or _ERROR_WORDS.search(text) or SYSTEM_ERROR.search(text)
+            is_error = trouble or _ERROR_WORDS.search(text) or SYSTEM_ERROR.search(text)
         is_progress = record.program == "systemd" and not trouble
-        if counts and not is_progress and not HARMLESS.search(text):
+        if is_error and not is_progress and not HARMLESS.search(text):
             errors.append(LoggedLine(message, log.origin, record.time))
     return errors
 
 
-_FULL = re.compile(
+_EXHAUSTED = re.compile(
     r"(?i)no space left|read-only file|too many open|input/output error|disk is full"
     r"|out of disk space|system error (?:number )?28\b"
 )
@@ -748,9 +743,6 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
     if ending == CRASHED:
         return f"find out why the service died on {node}"
     return f"on {node}, correct the error that the service has logged"
-
-
-# The logs of services.
 
 
 def service_time(line: str, now: float, zone: int | None) -> float:

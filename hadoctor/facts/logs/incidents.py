@@ -61,12 +61,12 @@ class Outage(NamedTuple):
     resource: str
     earliest: float
     latest: float
-    """The outage began between `earliest` and `latest`."""
+    """The outage began at some time between these two."""
     end: float | None
     """When the resource was started again; None if the logs show no start afterwards."""
     before: str = ""
     after: str = ""
-    """`before` and `after` are the nodes on which the resource ran before and after the outage."""
+    """The nodes on which the resource ran before and after the outage."""
 
 
 class Incident(NamedTuple):

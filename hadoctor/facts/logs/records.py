@@ -1,4 +1,5 @@
-"""Parses log lines and their timestamps into records. This module also runs under Python 3.6."""
+"""Parses log lines into records, and finds the lines that contain a clue. This module also runs under
+Python 3.6."""
 
 from __future__ import annotations
 
@@ -127,14 +128,12 @@ def find_clue_lines(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]
 
 def matching_keys(keys: Sequence[SearchKey], line: str) -> list[SearchKey]:
     """Returns the search keys that a line matches. `line` must be in lower case and without digits."""
-    # `key[0]` is the clue, and `key[1]` the lists of alternative texts: see `SearchKey`.
-    candidates = [key for key in keys if key[0] in line]
     return [
-        key for key in candidates if all(any(map(line.__contains__, texts)) for texts in key[1])
+        (clue, required, kind, context)
+        for clue, required, kind, context in keys
+        if clue in line and all(any(map(line.__contains__, texts)) for texts in required)
     ]
 
-
-# Timestamps in logs and support bundles.
 
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
 _MONTH_NAMES = (

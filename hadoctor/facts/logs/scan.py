@@ -121,17 +121,16 @@ class Scanner:
 
     def __init__(self, keys: Sequence[SearchKey], period: Sequence[float], now: float) -> None:
         self._keys, self._period, self._now = keys, period, now
-        # A `SearchKey` is (clue, alternative texts, name of the kind, number of context lines).
-        self._clues = {key[0]: 0 for key in keys}
+        self._clues = {clue: 0 for clue, _, _, _ in keys}
         self._known: set[bytes] = set()
         """All shapes that have been searched for clues."""
         self._wanted: dict[bytes, list[SearchKey]] = {}
         """The shapes that may be known messages, each with the search keys that it matches."""
         self._sampled: set[bytes] = set()
         """The shapes that match only keys of the kind SAMPLE."""
-        self._size = self._weight = 0
-        """`_size` is the memory of the known shapes in bytes, and `_weight` the total weight of the kept
-        blocks."""
+        self._shape_bytes = 0
+        self._weight = 0
+        """The total weight of the kept blocks."""
         self._logs: list[_Log] = []
         self._waiting: deque[tuple[_Log, _Block]] = deque()
         """The blocks with clues that still have their raw data, oldest first."""
@@ -165,7 +164,10 @@ class Scanner:
                 data, number, number + len(shapes) - 1, hits, rare=rare or previous_rare is True
             )
             starting = {
-                shape for shape in wanted for key in self._wanted[shape] if key[2] in _START_KINDS
+                shape
+                for shape in wanted
+                for _, _, kind, _ in self._wanted[shape]
+                if kind in _START_KINDS
             }
             block.starts = [at for at in hits if shapes[at] in starting] if starting else []
             size = sum(map(len, map(shapes.__getitem__, hits)))
@@ -197,12 +199,12 @@ class Scanner:
 
     def _learn_shapes(self, distinct: set[bytes], shapes: list[bytes], data: bytes) -> None:
         """Searches an example of each new shape for clues, and remembers the result."""
-        if self._size > _MAX_SHAPE_BYTES:
-            self._known, self._wanted, self._sampled, self._size = set(), {}, set(), 0
+        if self._shape_bytes > _MAX_SHAPE_BYTES:
+            self._known, self._wanted, self._sampled, self._shape_bytes = set(), {}, set(), 0
         new = list(distinct - self._known)
         self._known.update(new)
         # 100 bytes are an estimate of what Python needs for each entry, in addition to its text.
-        self._size += sum(map(len, new)) + 100 * len(new)
+        self._shape_bytes += sum(map(len, new)) + 100 * len(new)
         example = dict(zip(shapes, data.split(b"\n")))  # noqa: B905 - Python 3.6
         lines = [
             example[shape].translate(_LOWER, _DIGITS).decode("utf-8", "replace") for shape in new
@@ -212,7 +214,7 @@ class Scanner:
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
         for index in find_clue_lines(self._clues, lines):
             keys = matching_keys(self._keys, lines[index])
-            known = [key for key in keys if key[2] != SAMPLE]
+            known = [key for key in keys if _kind_of(key) != SAMPLE]
             if known:
                 self._wanted[new[index]] = known
             elif keys:
@@ -221,11 +223,14 @@ class Scanner:
     def _find_hits(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
         """Returns the indexes of the lines with a wanted shape, and of their context lines."""
         hits = list(compress(count(), map(wanted.__contains__, shapes)))
-        # `[0][2]` is the kind of a shape's first search key, and `key[3]` below its number of context
-        # lines.
-        if len(hits) > _FLOOD_LINES and len({self._wanted[shape][0][2] for shape in wanted}) == 1:
+        if (
+            len(hits) > _FLOOD_LINES
+            and len({_kind_of(self._wanted[shape][0]) for shape in wanted}) == 1
+        ):
             hits = hits[:5] + hits[-5:]
-        context = {shape: key[3] for shape in wanted for key in self._wanted[shape] if key[3]}
+        context = {
+            shape: lines for shape in wanted for _, _, _, lines in self._wanted[shape] if lines
+        }
         if not context:
             return hits
         before = (range(max(0, at - context.get(shapes[at], 0)), at + 1) for at in hits)
@@ -289,7 +294,9 @@ class Scanner:
         )
         # Silences are searched for around the starts and, in a rare block, around its first and last 200
         # hits. If the first block of a log is rare, all of it is searched.
-        watched = block.starts + (block.hits[:200] + block.hits[-200:]) * block.rare
+        watched = list(block.starts)
+        if block.rare:
+            watched += block.hits[:200] + block.hits[-200:]
         if block.rare and block.number == 1:
             watched = list(range(len(lines)))
         runs = [
@@ -308,6 +315,11 @@ class Scanner:
         )
         block.text = "".join(f"{number}{mark}{line}\n" for number, mark, line in kept)
         block.data, block.hits = b"", []
+
+
+def _kind_of(key: SearchKey) -> str:
+    _, _, kind, _ = key
+    return kind
 
 
 def has_times(head: bytes) -> bool:

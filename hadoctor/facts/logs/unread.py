@@ -1,6 +1,8 @@
-"""Judges the log lines that the catalogue does not explain, by their level and their words.
+"""Judges by its level and its words whether a log line looks like trouble, and whether it comes from the
+cluster. This module also runs under Python 3.6.
 
-No catalogue can know every message. So "nothing is wrong" is said only if no such line looks like trouble."""
+No catalogue can know every message. So "nothing is wrong" is said only if no line that the catalogue does
+not explain looks like trouble."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Facts about what the cluster runs: agents, DRBD, HANA, and the configurations and needs of services."""
+"""Defines the facts about the resource agents and fence agents that are installed on a node."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ from hadoctor.facts.compared import (
     compared,
     never_compared,
 )
-
-# The resource and fence agents that are installed on this node.
 
 
 @compared("agent {agent}", path=NOT_COMPARED, mode=MODE, interpreter="missing interpreter")
@@ -51,8 +49,6 @@ class InstalledAgents(NamedTuple):
         return type_ in self.fence if type_.startswith("fence_") else None
 
 
-# DRBD on this node: `drbdsetup status --json`, or /proc/drbd for 8.4.
-
 DRBD_CLIENT = "Client"
 """The state of a volume that intentionally has no disk here."""
 
@@ -80,9 +76,6 @@ class DrbdResource(NamedTuple):
 @compared(topic=SymptomTopic.RESOURCES, other_fields=STATE)
 class Drbd(NamedTuple):
     resources: tuple[DrbdResource, ...] = ()
-
-
-# How the HANA databases of the cluster report the state of their replication.
 
 
 @compared("hook {provider}", path="folder", missing="script missing")
@@ -129,9 +122,6 @@ class HanaDatabases(NamedTuple):
     databases: tuple[HanaDatabase, ...] = ()
 
 
-# The addresses that services on this node bind, according to their configurations.
-
-
 @compared("{path}, line '{line}'", program=NOT_COMPARED, address=NOT_COMPARED, port=NOT_COMPARED)
 class ServiceBind(NamedTuple):
     """An address that a service is configured to listen on. `program` is haproxy, nginx or apache."""
@@ -151,9 +141,6 @@ class ServiceBinds(NamedTuple):
     binds: tuple[ServiceBind, ...] = ()
 
 
-# Hashes of the configuration files of clustered services, to compare nodes.
-
-
 @compared(
     "{path}", digest=NOT_COMPARED, plain=Field("checksum", convert=lambda digest: digest or None)
 )
@@ -171,9 +158,6 @@ class ServiceConfigs(NamedTuple):
     """The configuration files from `hadoctor.model.pacemaker.services` that exist on this node."""
 
     files: tuple[ServiceConfig, ...] = ()
-
-
-# What resources need in order to start on a node, and whether a standby can take over.
 
 
 class NeedKind(Enum):
@@ -315,27 +299,28 @@ def start_obstacles(
     Unless a problem is certain, it only counts if the `active` node does not have it: the resource runs
     there, so it cannot need what that node lacks."""
     compared_needs = active.needs.get(resource) if active else None
-    # `need[:2]` is the kind and the name, which identify a need on both nodes.
-    known = {need[:2]: need for need in compared_needs or ()}
-    name = active.node if active and compared_needs is not None else ""
+    on_active = {(need.kind, need.name): need for need in compared_needs or ()}
+    active_node = active.node if active and compared_needs is not None else ""
     # Of several alternatives, the one that the active node uses is named.
     needs = [
         need._replace(
-            name=next((path for path in need.alternatives if (need.kind, path) in known), need.name)
+            name=next(
+                (path for path in need.alternatives if (need.kind, path) in on_active), need.name
+            )
         )
         for need in target.needs.get(resource, ())
         if need.kind is not NeedKind.PORT
     ]
-    passes = any(
+    test_passes = any(
         need.kind is NeedKind.TEST and not (need.problem or need.unchecked) for need in needs
     )
     obstacles = []
     for need in needs:
-        other = known.get(need[:2], Need(need.kind, need.name))
-        differs = bool(name) and not (other.problem or other.unchecked)
+        other = on_active.get((need.kind, need.name), Need(need.kind, need.name))
+        differs = bool(active_node) and not (other.problem or other.unchecked)
         # A string that only this node's configuration has may look like a path without being one. So the
         # missing file is ignored if the service's own test of its configuration passes.
-        if passes and need.kind is NeedKind.FILE and need[:2] not in known:
+        if test_passes and need.kind is NeedKind.FILE and (need.kind, need.name) not in on_active:
             differs = False
         # If the active node shows the same error and the resource runs there, the error is not certain to
         # prevent a start.
@@ -343,11 +328,13 @@ def start_obstacles(
         is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
         if need.unchecked or (need.problem and (certain or differs)):
             # The active node is named only if it does not have the problem.
-            obstacles.append(StartObstacle(resource, target.node, need, name * differs))
+            obstacles.append(
+                StartObstacle(resource, target.node, need, active_node if differs else "")
+            )
         elif need.problem and need.kind is NeedKind.TEST:
             why = (
-                f"it also fails on {name}"
-                if name
+                f"it also fails on {active_node}"
+                if active_node
                 else "it fails, but was not compared with the active node"
             )
             obstacles.append(
@@ -356,10 +343,10 @@ def start_obstacles(
         elif is_account and need.value and other.value and need.value != other.value:
             problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
             obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem=problem), name)
+                StartObstacle(resource, target.node, need._replace(problem=problem), active_node)
             )
     for need in _port_problems(compared_needs or (), target.needs.get(resource, ()), target.ports):
-        obstacles.append(StartObstacle(resource, target.node, need, name))
+        obstacles.append(StartObstacle(resource, target.node, need, active_node))
     # A parameter and a configuration may name the same file, also as a program.
     unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
     kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)

@@ -72,13 +72,12 @@ class Change(NamedTuple):
     """One change to a node."""
 
     sort: NodeChangeKind
-    """What sort of thing was changed."""
     time: float
     text: str
     """A description as a clause, such as '/etc/hosts was edited'."""
     name: str = ""
-    """What was changed, depending on `sort`: a path, a unit, a package, the version of the CIB, or a command
-    line."""
+    """What was changed, depending on the kind: a path, a unit, a package, the version of the CIB, or a
+    command line."""
     topic: ChangeTopic = ChangeTopic.OTHER
     about: tuple[Thing, ...] = ()
     """The resources that use the changed file, unit or package; for the CIB, the objects that were

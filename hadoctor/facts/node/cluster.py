@@ -1,17 +1,19 @@
-"""The state of the cluster as Pacemaker sees it on this node: `crm_mon -1r --output-as=xml`."""
+"""Defines the state of the cluster as Pacemaker sees it on this node: `crm_mon -1r --output-as=xml`."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
-from typing import Any, NamedTuple
+from typing import NamedTuple, TypeVar
 
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, compared, never_compared
 from hadoctor.facts.logs.failures import ActionLog, FailedAction
 from hadoctor.facts.logs.records import wall_time
 from hadoctor.host_name import short_name
 from hadoctor.phrase import listed
+
+T = TypeVar("T")
 
 EXIT_CODE_NAMES = {
     0: "ok",
@@ -216,7 +218,6 @@ def _describe_failures(failures: tuple[Failure, ...]) -> tuple[str, ...]:
     )
 
 
-# Declares which fields `diagnose` compares between nodes, and with saved facts.
 @compared(
     "cluster",
     other_fields=NOT_COMPARED,
@@ -251,7 +252,7 @@ class ClusterState(NamedTuple):
     there, but does not count this as a failure."""
     at_work: bool = False
     """Whether the designated controller is still acting, so that stopped resources may start next. Also
-    true if `changed` is."""
+    true if the cluster changed while the probes ran."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
     operations: tuple[Operation, ...] = ()
@@ -269,6 +270,11 @@ class ClusterState(NamedTuple):
     `resources`. Empty for the status of a live node."""
     quoted: tuple[str, ...] = ()
     """The entries of a pasted status that mention a failure, but fit none of the other fields."""
+
+    @property
+    def is_pasted(self) -> bool:
+        """Returns whether the status comes from pasted text, and so is incomplete."""
+        return bool(self.unshown)
 
     @property
     def online_names(self) -> frozenset[str]:
@@ -295,22 +301,16 @@ class ClusterState(NamedTuple):
         summary, only the later piece counts."""
         if self._shown_items() & later._shown_items():
             return later
-        lists = (
-            "nodes",
-            "failures",
-            "fail_counts",
-            "bans",
-            "pending",
-            "unfit",
-            "attributes",
-            "quoted",
-        )
-        joined: dict[str, Any] = {
-            name: tuple(dict.fromkeys(getattr(self, name) + getattr(later, name))) for name in lists
-        }
         summary = self if "dc" in later.unshown else later
         return summary._replace(
-            **joined,
+            nodes=_union(self.nodes, later.nodes),
+            failures=_union(self.failures, later.failures),
+            fail_counts=_union(self.fail_counts, later.fail_counts),
+            bans=_union(self.bans, later.bans),
+            pending=_union(self.pending, later.pending),
+            unfit=_union(self.unfit, later.unfit),
+            attributes=_union(self.attributes, later.attributes),
+            quoted=_union(self.quoted, later.quoted),
             resources=tuple(
                 resource for resource in self.resources + later.resources if resource.role
             ),
@@ -358,13 +358,15 @@ class ClusterState(NamedTuple):
         )
 
 
+def _union(earlier: tuple[T, ...], later: tuple[T, ...]) -> tuple[T, ...]:
+    return tuple(dict.fromkeys(earlier + later))
+
+
 def without_instance_number(name: str) -> str:
     """Returns the ID of a resource without the instance number: `ping:1` becomes `ping`."""
     head, colon, number = name.rpartition(":")
     return head if colon and number.isdecimal() else name
 
-
-# What the exit code of an agent's action means.
 
 EXIT_CODE_MEANINGS = {
     1: "the service or its agent reported an error",
@@ -451,8 +453,6 @@ def explain_exit_code(failure: Failure) -> str:
         return "the service did not come up"
     return EXIT_CODE_MEANINGS.get(effective_exit_code(failure), "").format(node=failure.node)
 
-
-# All instances of each primitive, with their failures.
 
 INFINITY = 1_000_000
 
@@ -555,9 +555,6 @@ Copies = Instances
 """Another name for `Instances`, kept because a team's own rules may import it."""
 
 
-# The resources of a cluster that are down, and whether the cluster would act on them.
-
-
 def can_start_resources(cluster: ClusterState) -> bool:
     """Returns whether the cluster could start resources, and is not already doing so."""
     has_usable_node = any(
@@ -566,7 +563,7 @@ def can_start_resources(cluster: ClusterState) -> bool:
     )
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     # Work in progress means that resources may be about to start. That does not apply while a node
-    # is unclean: the cluster then stays at work until fencing succeeds, which may be never.
+    # is unclean: the cluster then stays in transition until fencing succeeds, which may be never.
     busy = cluster.at_work and not any(node.unclean for node in cluster.nodes)
     return has_usable_node and quorate and not (cluster.maintenance or cluster.stopped or busy)
 
@@ -597,8 +594,6 @@ def _with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
             tuple(count for part in parts for count in part.fail_counts),
         )
 
-
-# Configurations that Pacemaker found unusable at its start, and set aside.
 
 CIB_FOLDER = "/var/lib/pacemaker/cib"
 

@@ -1,4 +1,4 @@
-"""Facts about fencing: devices, history, SBD disks, watchdogs and the power button."""
+"""Defines the facts about the devices and the history of Pacemaker's fencer, from `stonith_admin`."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import NOT_COMPARED, STATE, SymptomTopic, compared, never_compared
-
-# Devices and history of the fencer: `stonith_admin`.
 
 
 class Coverage(NamedTuple):
@@ -68,8 +66,6 @@ class FenceHistory(NamedTuple):
 
     events: tuple[FenceEvent, ...] = ()
 
-
-# The contents of the SBD disks: `sbd -d DISK dump` and `sbd -d DISK list`.
 
 SLOT_NAME_MAX = 63
 """The maximum length of a node's name in a slot, in bytes."""
@@ -160,9 +156,6 @@ CLEAN_STOP_MESSAGES = frozenset(("clear", "exit"))
 """The content of a node's slot after sbd has stopped normally."""
 
 
-# The watchdogs in /sys/class/watchdog. None is opened, as this would arm it.
-
-
 @compared("{name}", identity="driver", active=STATE, longest=NOT_COMPARED)
 class Watchdog(NamedTuple):
     """A device in /sys/class/watchdog. Times are in seconds; 0 if the driver does not report them."""
@@ -200,8 +193,6 @@ class Softdog(NamedTuple):
     denied: str = ""
     """The file in modprobe.d that prevents loading it."""
 
-
-# What the power button of this host does: a fence device may press it instead of cutting the power.
 
 DEFAULT_POWER_KEY_ACTION = "poweroff"
 """The default of HandlePowerKey, logind.conf(5)."""

@@ -1,4 +1,4 @@
-"""The cluster's files on a node with their permissions, and the facts about Proxmox VE."""
+"""Defines the facts about the cluster's files and folders on a node, with their owners and permissions."""
 
 from __future__ import annotations
 
@@ -16,8 +16,6 @@ from hadoctor.facts.compared import (
     never_compared,
 )
 from hadoctor.model.corosync import Corosync
-
-# Owners and permissions of the cluster's files and folders.
 
 AUTHKEY = "/etc/corosync/authkey"
 REMOTE_KEY = "/etc/pacemaker/authkey"
@@ -119,14 +117,11 @@ class Authkey(NamedTuple):
     """Whether /etc is a Git working tree (etckeeper)."""
 
 
-# Proxmox VE, which stores corosync.conf in its own file system and copies it to all nodes.
-
 CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces
 /etc/corosync/corosync.conf on all nodes and reloads it."""
 LOCAL_CONF = "/etc/corosync/corosync.conf"
 """The copy that corosync reads."""
-# Commands and advice that findings about Proxmox VE quote.
 QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
 PAUSE_HA = "stop pve-ha-lrm on all nodes, then pve-ha-crm: otherwise the HA watchdog resets nodes"
 WHY_QDEVICE = (

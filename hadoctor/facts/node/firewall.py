@@ -1,5 +1,5 @@
-"""The firewall rules of a node, now and after a reboot, the services that load them, and the
-clustered services behind them."""
+"""Defines the facts about the firewall rules of a node, now and after a reboot, and about the services
+that load them."""
 
 from __future__ import annotations
 
@@ -30,8 +30,6 @@ from hadoctor.model.firewall.managers import Zone
 from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources, closed_port
 from hadoctor.model.firewall.packets import Host
 from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
-
-# The node's firewall rules, as printed by the tools.
 
 
 def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
@@ -79,9 +77,6 @@ class Firewall(NamedTuple):
         )
 
 
-# The firewall rules that the host will have after the next reboot.
-
-
 @compared(
     "firewall at boot",
     SymptomTopic.NONE,
@@ -98,9 +93,6 @@ class BootFirewall(NamedTuple):
     """The files that it loads."""
     firewall: Firewall
     """The rules as the tools would show them after the reboot."""
-
-
-# The services that load firewall rules, now and at boot.
 
 
 @compared("unit {name}", boots=AT_BOOT, conflicts=NOT_COMPARED, flushes="deletes all rules")
@@ -129,6 +121,8 @@ class FirewallUnit(NamedTuple):
     permanent=Field("firewalld at boot", topic=SymptomTopic.NONE),
 )
 class FirewallUnits(NamedTuple):
+    """The services that load firewall rules, now and at boot."""
+
     units: tuple[FirewallUnit, ...] = ()
     zones: tuple[str, ...] = ()
     """firewalld: the zones with an interface or source."""
@@ -136,9 +130,6 @@ class FirewallUnits(NamedTuple):
     """firewalld: the runtime configuration of all zones, `firewall-cmd --list-all-zones`."""
     permanent: tuple[Zone, ...] = ()
     """firewalld: their permanent configuration, `firewall-cmd --permanent --list-all-zones`."""
-
-
-# This host as the cluster's packets see it, and the firewall rules that apply to them.
 
 
 class FirewallContext(NamedTuple):
@@ -240,8 +231,6 @@ def _peer_interfaces(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], 
         if route.interface and isinstance(local, Literal) and isinstance(peer, Literal):
             yield (local, peer), route.interface
 
-
-# The clustered services that run on this node according to Pacemaker, and whether clients can reach them.
 
 WEB_PORTS = (80, 443)
 

@@ -1,4 +1,5 @@
-"""What the probes could not find out, and which of these gaps keep a cluster from being called healthy.
+"""Records what the probes could not find out, and decides which of these gaps keep a cluster from being
+called healthy.
 
 Every check imports this module, even for a single file, so Pacemaker's facts are imported on first use."""
 
@@ -14,13 +15,11 @@ from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
 
-# Facts that are incomplete, because their probe got only some of its answers or ran out of time.
-
 
 @never_compared
 class Gaps(NamedTuple):
-    """The facts that are incomplete. A rule that reads one of them is listed as skipped, even if it has
-    run."""
+    """The facts that are incomplete, because their probe got only some of its answers or ran out of time. A
+    rule that reads one of them is listed as skipped, even if it has run."""
 
     by_fact: Mapping[str, Unknown] = {}
     """Why each fact is incomplete, by the name of its class."""
@@ -32,9 +31,6 @@ class Gaps(NamedTuple):
 
 def timed_out(fact: object) -> bool:
     return isinstance(fact, Unknown) and fact.kind is Missing.NO_ANSWER
-
-
-# Missing facts without which nobody can call a cluster healthy.
 
 
 class ClusterPart(Enum):
@@ -155,7 +151,6 @@ def _unexamined_pacemaker_parts(facts: Facts, down: Unknown | None) -> Iterator[
     yield from _part_if_unknown(ClusterPart.RESOURCES, cluster, down)
     yield from _part_if_unknown(ClusterPart.FENCING, facts.get(FenceHistory), down)
     if isinstance(cluster, ClusterState):
-        # `at_work` means that Pacemaker is still starting or stopping resources.
         if cluster.starting or cluster.at_work:
             yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
         discarded = facts.get(DiscardedCibs)

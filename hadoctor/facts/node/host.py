@@ -1,4 +1,5 @@
-"""Facts about the host of a node: its clock, processor, kernel, storage and packages."""
+"""Defines the inventory: how a host is set up. No rule reads it; it is only compared between nodes and
+over time."""
 
 from __future__ import annotations
 
@@ -17,8 +18,6 @@ from hadoctor.facts.compared import (
 )
 from hadoctor.facts.node.services import Service
 from hadoctor.model.host_files import BootMount
-
-# The programs that set the clock of this node, and whether the clock is right.
 
 
 @compared("time service {kind}", enabled=AT_BOOT, conflicts=NOT_COMPARED, service=NOT_COMPARED)
@@ -139,11 +138,10 @@ class Clock(NamedTuple):
         return tuple(daemon for daemon in self.daemons if daemon.running)
 
 
-# The offset between a node's clock and that of the computer that queried all nodes.
-
-
 @never_compared
 class ClockOffset(NamedTuple):
+    """The offset between a node's clock and that of the computer that queried all nodes."""
+
     seconds: float
     """Positive if the node's clock is ahead."""
     error: float
@@ -152,13 +150,9 @@ class ClockOffset(NamedTuple):
     """Identifies the run. Offsets from different runs cannot be compared."""
 
 
-# Whether corosync gets enough CPU time.
-
-
 @compared("CPU quota of {group}", other_fields=NOT_COMPARED, share=Field("processors", convert=str))
 class Quota(NamedTuple):
-    """A control group (v2) with a limit on CPU time. `held_seconds` is the total time for which it was
-    throttled."""
+    """A control group (v2) with a limit on CPU time."""
 
     group: str
     """E.g. /system.slice/corosync.service."""
@@ -167,6 +161,7 @@ class Quota(NamedTuple):
     held: int
     """The number of periods in which the group was throttled since it was created."""
     held_seconds: float
+    """The total time for which it was throttled."""
     new: int = 0
     """The number of such periods within the last `CpuTime.seconds`."""
 
@@ -195,9 +190,6 @@ class CpuTime(NamedTuple):
     """Whether corosync's memory is locked, so that it cannot be swapped out."""
     quotas: tuple[Quota, ...] = ()
     """The limits of corosync's control group and of its parent groups."""
-
-
-# Kernel settings that affect the cluster's addresses, and restrictions on its daemons.
 
 
 @compared(
@@ -245,9 +237,6 @@ class Confinement(NamedTuple):
     """The enforced profiles for programs of the cluster."""
 
 
-# Free space on the file systems that the cluster writes to.
-
-
 @compared(
     "file system of {path}", other_fields=NOT_COMPARED, read_only="read-only", temporary="in memory"
 )
@@ -269,6 +258,8 @@ class Room(NamedTuple):
 
 @compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(may_be_incomplete=True))
 class Storage(NamedTuple):
+    """The free space on the file systems that the cluster writes to."""
+
     rooms: tuple[Room, ...]
     """The capacity of each file system."""
 
@@ -294,9 +285,6 @@ class Memory(NamedTuple):
     swap_free: int = 0
 
 
-# How many files the cluster's daemons have open, and their limits.
-
-
 class FilesOfDaemon(NamedTuple):
     """The number of open files of a daemon (`used`), and the most that it may open (`limit`)."""
 
@@ -308,10 +296,9 @@ class FilesOfDaemon(NamedTuple):
 
 @never_compared
 class OpenFiles(NamedTuple):
+    """How many files the cluster's daemons have open, and their limits."""
+
     daemons: tuple[FilesOfDaemon, ...] = ()
-
-
-# Automatic package upgrades on the host.
 
 
 @compared(
@@ -331,8 +318,6 @@ class Upgrades(NamedTuple):
     packages: tuple[str, ...] = ()
     """The installed packages of the cluster."""
 
-
-# How the host is set up. No rule reads this; it is only compared between nodes and over time.
 
 _DAEMONS_AND_RESOURCES = SymptomTopic.DAEMONS | SymptomTopic.RESOURCES
 
@@ -392,15 +377,14 @@ class Inventory(NamedTuple):
     packages: Mapping[str, str] | None = None
 
 
-# The file systems that the host mounts at boot, according to fstab and to systemd's enabled units.
-
-
 @compared(
     mounts=Field(
         "mount {} at boot", convert=lambda mounts: tuple(mount.directory for mount in mounts)
     )
 )
 class BootMounts(NamedTuple):
+    """The file systems that the host mounts at boot, according to fstab and to systemd's enabled units."""
+
     mounts: tuple[BootMount, ...] = ()
 
 

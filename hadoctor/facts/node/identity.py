@@ -1,4 +1,4 @@
-"""Which node this host is, and which addresses the nodes have."""
+"""Defines the identity of a host: its names, its operating system and its installed releases."""
 
 from __future__ import annotations
 
@@ -19,8 +19,6 @@ from hadoctor.model.links import NodelistNode
 
 if TYPE_CHECKING:
     from hadoctor.model.distributions import Distribution
-
-# The identity of this host, and its installed releases.
 
 
 @compared(
@@ -88,9 +86,6 @@ class Identity(NamedTuple):
         from hadoctor.model.distributions import find_distribution
 
         return find_distribution(self.os_id, *self.os_like)
-
-
-# The node in the nodelist that this host is.
 
 
 class LocalNodeFinder:
@@ -176,10 +171,6 @@ def _name_entries(corosync: Corosync) -> Iterator[tuple[NodelistNode, Entry]]:
             if key in node.keys:
                 yield node, node.keys[key]
 
-
-# The correct address for each name in the nodelist, as far as this node knows. It comes from the nodelist,
-# the running corosync, the hosts file or the interfaces. The resolver's answer is never used, as it may be
-# the very thing that is wrong.
 
 _RING_ADDRESS = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
 

@@ -1,4 +1,4 @@
-"""Statistics of corosync's transport and of totem."""
+"""Defines the facts about the statistics of corosync's transport and of totem."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class LinkState(NamedTuple):
 
     @property
     def one_way_loss(self) -> str:
-        """Returns a description of `one_way` for messages, with the counters."""
+        """Describes a link that works in one direction only, with its counters."""
         return (
             "its packets arrive here, but ours do not arrive there"
             f" ({self.pings} pings sent, {self.pongs} answered, {self.heard} received)"
@@ -133,8 +133,6 @@ class LinkHealth(NamedTuple):
             rings,
         )
 
-
-# Links that are slow, or that keep going down while their node stays a member.
 
 MIN_FLAPS = 3
 """How often a link must go down to count as flapping. Fewer times may be a single network disturbance, or

@@ -1,4 +1,4 @@
-"""The events in the logs of a node, and summaries of them."""
+"""Defines the facts about the events in the logs of a node, and sums those events up."""
 
 from __future__ import annotations
 
@@ -244,21 +244,18 @@ def _count_symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Sympt
     for kind in filter(
         None, map(message_kinds().get, dict.fromkeys(event.kind for event in events))
     ):
-        # Only the kinds for which the catalogue gives a `meaning` are symptoms.
         if not kind.meaning or (kind.stopped and running):
             continue
         per_log = []
         for group in _group_by_log(events, kind.event):
             times = sorted(event.time for event in group if event.time)
-            # `kind.apart` names the values by which events are counted separately. The highest count is used.
             alike = Counter(tuple(map(event.values.get, kind.apart.split())) for event in group)
             count = max(alike.values())
-            # Several daemons log an `echoed` message, so lines that are close in time count as one.
+            # Lines of several daemons that are close in time count as one.
             if kind.echoed and times:
                 count = 1 + sum(
                     later - earlier > SAME_EVENT_SECONDS for earlier, later in pairwise(times)
                 )
-            # `kind.best` is a regular expression for the most informative line.
             best = next(
                 (event for event in reversed(group) if re.search(kind.best, event.line)), group[-1]
             )
@@ -281,10 +278,11 @@ def _stuck_retransmits(events: Sequence[Event]) -> Iterator[Stuck]:
     for group in _group_by_log(
         (event for event in events if "oldest" in event.values), "retransmits"
     ):
-        # `same` is the final run of lines with the same oldest message, newest first.
-        last, *_ = same = list(next(groupby(reversed(group), lambda event: event.values))[1])
-        span = same[-1].time or None, last.time or None
-        yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)
+        _, final_run = next(groupby(reversed(group), lambda event: event.values))
+        newest_first = list(final_run)
+        last = newest_first[0]
+        span = newest_first[-1].time or None, last.time or None
+        yield Stuck(last.values["oldest"], len(newest_first), last.line, last.origin, *span)
 
 
 def _failed_exits(events: Sequence[Event]) -> Iterator[FailedExit]:

@@ -1,4 +1,5 @@
-"""Who is a member of the cluster, who is missing, and whether there is quorum."""
+"""Works out which nodes are members of the cluster. That comes from corosync, except in support bundles
+and pasted text that only have Pacemaker's record of it."""
 
 from __future__ import annotations
 
@@ -18,8 +19,6 @@ from hadoctor.facts.node.running import (
 )
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-
-# Which nodes of the nodelist are missing from corosync's ring.
 
 
 class Absent(NamedTuple):
@@ -82,7 +81,6 @@ def seconds_since_loss(route: Route, running: RunningMap, log: Log | Unknown) ->
     if isinstance(log, Unknown):
         return 0.0
     owner = running.owner(route.peer_in_nodelist)
-    # `downs` has an entry for each link that went down according to the log.
     losses = (
         *(down.last for down in log.downs if owner and down.nodeid == owner.nodeid),
         *(symptom.last for symptom in log.symptoms if symptom.kind == "node-lost"),
@@ -112,12 +110,9 @@ def _describe_absent(
     line = next((running.line(name) for name in running.keys if name.endswith("." + key)), key)
     member = running.member(node.nodeid)
     status = "has left" if member else "has not been seen since corosync started here"
-    states = [state for state in (links.links if links else ()) if state.nodeid == node.nodeid]
-    node_routes = [
-        route
-        for route in (routes.routes if routes else ())
-        if running.owner(route.peer_in_nodelist) == node
-    ]
+    states = [state for state in links.links if state.nodeid == node.nodeid] if links else []
+    all_routes = routes.routes if routes else ()
+    node_routes = [route for route in all_routes if running.owner(route.peer_in_nodelist) == node]
     direct = tuple(route for route in node_routes if not route.gateway)
     details = (
         *((("knet", _describe_links(node.name, states)),) if states else ()),
@@ -170,14 +165,8 @@ def _mac_suffix(route: Route) -> str:
 def _name_suffix(route: Route) -> str:
     """Formats the name from the nodelist, if it has one, because this host may resolve it to a wrong
     address."""
-    # `written` is the peer as the nodelist has it, if that differs from its address. A `Literal` is an IP
-    # address.
     is_name = route.written and not isinstance(parse(route.written), Literal)
     return f", this host's address for '{route.written}'," if is_name else ""
-
-
-# Who is missing, and whether there is quorum. Both come from corosync, except in support bundles
-# and pasted text that only have Pacemaker's record of them.
 
 
 class Members(NamedTuple):

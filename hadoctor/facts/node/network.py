@@ -1,4 +1,4 @@
-"""Facts about the network of a node: routes, sockets, names, interfaces, and what may drop its packets."""
+"""Defines the facts about how packets leave this host: its routes to the other nodes, and its networks."""
 
 from __future__ import annotations
 
@@ -15,9 +15,6 @@ from hadoctor.facts.compared import (
     never_compared,
 )
 from hadoctor.facts.interfaces import Interface, Interfaces
-
-# How packets leave this host: to the other nodes (`ip -j route get ADDRESS from OWN` and
-# `ip -j neigh`), and the networks that it is in.
 
 
 @compared(
@@ -66,7 +63,8 @@ class Route(NamedTuple):
 
 @compared(topic=SymptomTopic.NETWORK, routes=Field(may_be_incomplete=True))
 class Routes(NamedTuple):
-    """The routes from each of this node's addresses in the nodelist to each peer on the same link."""
+    """The routes from each of this node's addresses in the nodelist to each peer on the same link, from
+    `ip -j route get ADDRESS from OWN` and `ip -j neigh`."""
 
     routes: tuple[Route, ...]
 
@@ -90,9 +88,6 @@ class NetworkRoutes(NamedTuple):
     routes: tuple[NetworkRoute, ...] = ()
 
 
-# The UDP sockets of the node, by `ss -H -a -u -n -p`, or by /proc/net/udp and udp6.
-
-
 class UdpSocket(NamedTuple):
     address: str
     """The local address that it is bound to; 0.0.0.0 and :: mean all."""
@@ -110,9 +105,6 @@ class Sockets(NamedTuple):
 
     def on(self, port: int) -> tuple[UdpSocket, ...]:
         return tuple(socket for socket in self.udp if socket.port == port)
-
-
-# How the node resolves the names of the cluster, using all sources in nsswitch.conf.
 
 
 @compared(
@@ -174,9 +166,6 @@ class Names(NamedTuple):
         return next((answer for answer in self.answers if answer.name.lower() == wanted), None)
 
 
-# Error counters of the interfaces with an address of the host, and the bonds below them.
-
-
 @compared("port {name}")
 class Port(NamedTuple):
     """An interface in a bond, according to /proc/net/bonding."""
@@ -233,9 +222,6 @@ class SomeInterfaces(NamedTuple):
         )
 
 
-# The programs that bring up the interfaces of the cluster's links, and whether the boot waits for them.
-
-
 @compared("interface {interface}", manager="managed by", origin=NOT_COMPARED, line=NOT_COMPARED)
 class LinkSetup(NamedTuple):
     """An interface with an address from the nodelist."""
@@ -262,18 +248,14 @@ class NetworkSetup(NamedTuple):
     """Whether the units could be checked."""
 
 
-# The kernel's table of connections, which stateful firewall rules and NAT use.
-
-
 @compared("connection tracking", SymptomTopic.NETWORK, entries=NOT_COMPARED)
 class Conntrack(NamedTuple):
+    """The kernel's table of connections, which stateful firewall rules and NAT use."""
+
     entries: int = 0
     """The number of tracked connections."""
     limit: int = 0
     """The maximum number of entries; 0 if the kernel tracks no connections or has no limit."""
-
-
-# IPsec policies that drop packets at this moment: `ip xfrm policy` and /proc/net/xfrm_stat.
 
 
 class Policy(NamedTuple):
@@ -289,12 +271,11 @@ class Policy(NamedTuple):
 
 
 class Ipsec(NamedTuple):
+    """The IPsec policies that drop packets now, from `ip xfrm policy` and /proc/net/xfrm_stat."""
+
     dropping: tuple[Policy, ...] = ()
     """The policies that may be dropping packets. The kernel only counts drops for each kind of policy, so
     some of these may be harmless."""
-
-
-# Queueing disciplines that disturb packets on purpose: `tc qdisc show`.
 
 
 @compared("traffic control '{effect}' on {interface}", parent=NOT_COMPARED)
@@ -308,10 +289,9 @@ class Qdisc(NamedTuple):
 
 @compared(topic=SymptomTopic.NETWORK)
 class Qdiscs(NamedTuple):
+    """The queueing disciplines that delay or drop packets on purpose, from `tc qdisc show`."""
+
     disturbing: tuple[Qdisc, ...] = ()
-
-
-# What the guest agent of Google Cloud does with the addresses of load balancers.
 
 
 @compared("guest agent", SymptomTopic.RESOURCES, forwards="adds local routes", routes=NOT_COMPARED)

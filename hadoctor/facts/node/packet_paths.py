@@ -1,5 +1,4 @@
-"""How far corosync's packets get between this node and each other node, and whether the measured paths are
-good enough for corosync."""
+"""Works out from a capture how far corosync's packets get between this node and each other node."""
 
 from __future__ import annotations
 
@@ -14,8 +13,6 @@ from hadoctor.facts.node.traffic import Capture, Exchange, Flow, Refusal, Traffi
 from hadoctor.model import corosync
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-
-# Packet paths: where the captured packets were seen, and where they got lost.
 
 CAPTURE_ORIGIN = "packet headers"
 """What findings name as the source of their evidence, in place of a command."""
@@ -126,8 +123,8 @@ class PacketPaths(NamedTuple):
         detour = any(flow.target not in known_targets for flow in sent)
         trails = tuple(
             _packet_path(node, route, running, traffic, bound_ports, strangers, detour=detour)
-            # `followed` is false if the capture did not trace the packets to and from each node.
-            for node, route in (node_routes if traffic.followed else ())
+            for node, route in node_routes
+            if traffic.followed
         )
         aliases = {trail.alias for trail in trails}
         others = tuple(stranger for stranger in strangers if stranger.source not in aliases)
@@ -282,9 +279,12 @@ def _packet_path(
         if flow.port == port and flow.target in (route.own, running.multicast_address)
     ]
     outgoing, passed = _flows_to_peer(capture, route, port), _count_passed(capture, route, port)
-    # The first two fields of an `Exchange` are its node ID and its link.
     knet = next(
-        (exchange for exchange in traffic.exchanges if exchange[:2] == (node.nodeid, route.link)),
+        (
+            exchange
+            for exchange in traffic.exchanges
+            if (exchange.nodeid, exchange.link) == (node.nodeid, route.link)
+        ),
         None,
     )
     arrived = max(passed, _count_packets(addressed))
@@ -309,18 +309,19 @@ def _packet_path(
         node.nodeid,
         route,
         port,
-        node.nodeid in running.member_ids,
-        arrived,
-        passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
-        knet.accepted if knet else None,
-        sent if sent or must_send else None,
-        # `silent`: only knet pings every node all the time. With the other transports, only one node of
+        member=node.nodeid in running.member_ids,
+        arrived=arrived,
+        passed=passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
+        accepted=knet.accepted if knet else None,
+        left=sent if sent or must_send else None,
+        # Only knet pings every node all the time. With the other transports, only one node of
         # each ring sends to the nodes outside of it, so silence proves nothing.
-        bool(knet) and long_enough and not (arrived or astray or alias or (knet and knet.accepted)),
-        addressed[0] if addressed else None,
-        astray,
-        # `rewritten`: packets to the peer leave, but none of them with corosync's own address.
-        next(
+        silent=bool(knet)
+        and long_enough
+        and not (arrived or astray or alias or (knet and knet.accepted)),
+        incoming=addressed[0] if addressed else None,
+        astray=astray,
+        rewritten=next(
             (
                 flow.source
                 for flow in outgoing
@@ -328,19 +329,21 @@ def _packet_path(
             ),
             "",
         ),
-        alias,
-        # `refusal`: fields 2 and 3 of a `Refusal` are the target and the port of the refused packets.
-        next(
+        alias=alias,
+        refusal=next(
             (
                 refusal
                 for refusal in capture.refusals
-                if refusal[2:4] == (route.peer, port) and refusal.sender != route.own
+                if (refusal.target, refusal.port) == (route.peer, port)
+                and refusal.sender != route.own
             ),
             None,
         ),
-        any(flow.target == running.multicast_address for flow in addressed),
-        bool(knet and knet.answered),
-        "" if node.nodeid in running.member_ids else _other_transport(addressed, capture, running),
+        multicast=any(flow.target == running.multicast_address for flow in addressed),
+        answered=bool(knet and knet.answered),
+        transport=""
+        if node.nodeid in running.member_ids
+        else _other_transport(addressed, capture, running),
     )
 
 
@@ -391,8 +394,6 @@ def _would_be_captured(route: Route, traffic: Traffic) -> bool:
     waiting = route.is_next_hop_unresolved or (route.gateway or route.peer) in traffic.unresolved
     return bool(route.interface) and not (waiting or traffic.encrypted)
 
-
-# The measured paths, with the limits that corosync sets for them.
 
 NOT_MEASURED = Unknown("needs test packets: hadoctor diagnose --probe", Missing.NOT_GIVEN)
 HEAVY_LOSS = 0.2

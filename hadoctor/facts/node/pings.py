@@ -90,9 +90,6 @@ class Pings(NamedTuple):
         return next((ping for ping in self.pings if ping.peer == peer), None)
 
 
-# Other hosts that answer ARP requests for this node's addresses.
-
-
 class ArpAnswer(NamedTuple):
     """Another host, with the hardware address `mac`, has answered for `address` on this node's
     `interface`."""
@@ -103,4 +100,6 @@ class ArpAnswer(NamedTuple):
 
 
 class ArpAnswers(NamedTuple):
+    """The other hosts that answer ARP requests for this node's floating addresses."""
+
     answers: tuple[ArpAnswer, ...] = ()

@@ -107,8 +107,8 @@ class ReplicaReports(NamedTuple):
             ((answer.node, report) for answer in answers for report in answer.reports),
             key=lambda pair: (pair[1].state is not CopyState.UNKNOWN, pair[0] == pair[1].node),
         )
-        # `report[:2]` is the resource and the node. The last report for each, which ranks highest, wins.
-        best = {report[:2]: report for _, report in ranked}
+        # The last report about each copy, which ranks highest, wins.
+        best = {(report.resource, report.node): report for _, report in ranked}
         others = tuple(answer.node for answer in answers if answer.node != self.node)
         return self._replace(reports=tuple(best.values()), others=others)
 
@@ -218,7 +218,6 @@ def read_replications(
             asked = {report.node: report for report in reports if report.resource == instances.id}
             copies = reader.copies([node.name for node in cluster.nodes], asked)
             recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
-            # `at_work` means that Pacemaker is still starting or stopping resources.
             settling = cluster.at_work or (recent and now > 0)
             replications[instances.id] = Replication(instances.id, reader.kind, copies, settling)
     return Replications(replications)
@@ -226,9 +225,10 @@ def read_replications(
 
 def _node_attributes(cluster: ClusterState, pacemaker: Pacemaker | None) -> Attributes:
     # A status lacks the permanent attributes of offline nodes, which may name the last primary.
+    configured_nodes = pacemaker.nodes if pacemaker else ()
     by_node = {
         node.name or "": {setting.name: setting.value or "" for setting in node.attributes.all}
-        for node in (pacemaker.nodes if pacemaker else ())
+        for node in configured_nodes
     }
     for node, name, value in cluster.attributes:
         by_node.setdefault(node, {})[without_instance_number(name)] = value
@@ -238,10 +238,12 @@ def _node_attributes(cluster: ClusterState, pacemaker: Pacemaker | None) -> Attr
 def _last_role_change(cib: Element | None, resource: str) -> float:
     """Returns when the last start, promotion or demotion of a resource ended, in seconds since the epoch."""
     status = cib.first("status") if cib is not None else None
+    if status is None:
+        return 0
     ends = (
         (values.integer(operation.get("last-rc-change") or "") or 0)
         + (values.integer(operation.get("exec-time") or "") or 0) / 1000
-        for history in (status.walk() if status is not None else ())
+        for history in status.walk()
         if history.tag == "lrm_resource" and without_instance_number(history.id) == resource
         for operation in history.children
         if operation.get("operation") in ("start", "promote", "demote")
@@ -253,9 +255,11 @@ def _settling_seconds(resource: Resource | None, asked: Collection[str]) -> floa
     """Returns how long after a change of roles a broken replica may be normal. `asked` has the nodes for
     which the service itself was asked. Without any, the state comes from node attributes, which only the next
     monitor updates."""
+    if asked or not resource:
+        return CONNECT_SECONDS
     intervals = (
         (values.interval(operation.interval) or 0) / 1000
-        for operation in (resource.operations if resource and not asked else ())
+        for operation in resource.operations
         if operation.name == "monitor"
     )
     return CONNECT_SECONDS + min(max(intervals, default=0), MONITOR_SECONDS_MAX)
@@ -320,7 +324,7 @@ class _CopyReader:
             objection = f"DRBD has marked its data as outdated (location '{self.fence[0]}')"
         running = node in self.running
         return DataCopy(
-            node, running, promoted, score, report, objection * (running and not promoted)
+            node, running, promoted, score, report, objection if running and not promoted else ""
         )
 
     def _parameter(self, name: str) -> str:

@@ -1,5 +1,4 @@
-"""The settings and the quorum state of the running corosync, and how its settings differ from
-corosync.conf."""
+"""Defines the running configuration of corosync: its map of keys (cmap), from `corosync-cmapctl`."""
 
 from __future__ import annotations
 
@@ -20,8 +19,6 @@ from hadoctor.model.option import Option
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse as parse_conf
-
-# The running configuration of corosync: its map of keys (cmap), by `corosync-cmapctl`.
 
 # Corosync 2 stores the members under the name of its ring protocol.
 _MEMBER_KEY = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")
@@ -214,22 +211,18 @@ def parse_unsigned(text: str | None) -> int:
     return int(text) if text and text.isdecimal() and len(text) < 20 else 0
 
 
-# The interfaces of corosync's links on this node.
-
-
 def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Interface]:
     """Returns, for each link, the interface that has corosync's address."""
     member = running.member(running.local_nodeid)
+    if member is None:
+        return {}
     by_name = {interface.name: interface for interface in interfaces.interfaces}
     by_link = {}
-    for link, text in member.addresses.items() if member is not None else ():
+    for link, text in member.addresses.items():
         local = interfaces.find_address(parse(text))
         if local is not None and local.interface in by_name:
             by_link[link] = by_name[local.interface]
     return by_link
-
-
-# The state of votequorum: `corosync-quorumtool -s -i`.
 
 
 class Voter(NamedTuple):
@@ -310,11 +303,10 @@ class Voters(NamedTuple):
         return state if isinstance(state, Unknown) else Voters(state.voters)
 
 
-# The state of the quorum device's daemon: `corosync-qdevice-tool -s`.
-
-
 @compared("quorum device", SymptomTopic.NETWORK, state=STATE)
 class QdeviceState(NamedTuple):
+    """The state of the quorum device's daemon, from `corosync-qdevice-tool -s`."""
+
     model: str
     """Net, or empty."""
     state: str
@@ -344,13 +336,6 @@ class QdeviceHealth(NamedTuple):
             return voters if isinstance(device, Unknown) else QdeviceHealth(device, ())
         return QdeviceHealth(None if isinstance(device, Unknown) else device, voters.voters)
 
-
-# Differences between the running corosync and its file.
-#
-# The keys of the running cmap are compared with those that the daemon would store from the file. Keys that
-# it writes itself are left out: the address of each link, generated node IDs, its own position in the list.
-# Tested with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a
-# link's new port and keeps using the old one: only the sockets show that.
 
 COMPARED_PREFIXES = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 RUNNING_SOURCE = "the running corosync"
@@ -401,7 +386,6 @@ def differences(
     if not changed:
         return ()
     needs: dict[str, Requires] = {}
-    # `find_changes` says which action each edit from the running configuration to the file needs.
     for edit in find_changes(_with_running_values(corosync, changed), corosync):
         # A node may have another position in the file than in the cmap, so its keys cannot be matched. All
         # changes of nodes share one entry, with the strongest action.

@@ -1,4 +1,5 @@
-"""The daemons and systemd units of a node."""
+"""Defines the facts about the cluster's services according to the service manager: `systemctl show`, or
+the links of old init scripts in /etc/rc?.d."""
 
 from __future__ import annotations
 
@@ -18,9 +19,6 @@ from hadoctor.facts.compared import (
 )
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note
-
-# The services of a cluster according to the service manager: `systemctl show`, or the links of old
-# init scripts in /etc/rc?.d.
 
 
 @compared("line '{line}' in {path}")
@@ -238,7 +236,8 @@ class Service(NamedTuple):
 def log_note(origin: str, line: str, otherwise: str = "before it exited") -> Note:
     """Returns a note with a log line of a daemon. The note's text is the meaning of the line if that is
     known, and else `otherwise`. `origin` is the command that shows the line."""
-    from hadoctor.facts.logs.events import explain_message, strip_log_prefix
+    from hadoctor.facts.logs.catalogue import explain_message
+    from hadoctor.facts.logs.events import strip_log_prefix
 
     meaning = explain_message(line)
     return Note(
@@ -279,10 +278,6 @@ class Services(NamedTuple):
 
     def get(self, name: str) -> Service | None:
         return next((service for service in self.services if service.name == name), None)
-
-
-# The running daemons of the cluster, according to the processes themselves, as a service manager only
-# knows what it has started. Processes in containers and other process namespaces do not count.
 
 
 @compared("process {name}", other_fields=STATE, pid=NOT_COMPARED, state=NOT_COMPARED)
@@ -372,9 +367,6 @@ OTHER_CLUSTER_PROGRAMS = {
 """Other programs that move addresses between hosts or form a cluster."""
 
 
-# Which daemons are down, even if the list of processes is unknown.
-
-
 class Unreachable(NamedTuple):
     """A tool could not connect to the daemon of this unit."""
 
@@ -428,8 +420,6 @@ class Daemons(NamedTuple):
         return self.failed(name) or (unit is not None and unit.active == "inactive")
 
 
-# The units that start at boot: `systemctl list-unit-files`.
-
 UNIT_TYPES = ("service", "socket", "timer", "path")
 """Kinds of units that start a service: the service itself, or another unit with its name."""
 
@@ -457,9 +447,6 @@ class UnitFiles(NamedTuple):
         )
 
 
-# The running units of clustered services, and whether systemd restarts them automatically.
-
-
 class Restarting(NamedTuple):
     """A unit that systemd restarts automatically."""
 
@@ -473,6 +460,8 @@ class Restarting(NamedTuple):
 
 @never_compared
 class Restarts(NamedTuple):
+    """The units of clustered services that systemd restarts automatically."""
+
     units: tuple[Restarting, ...] = ()
     """The units that are running."""
 

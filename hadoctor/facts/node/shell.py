@@ -143,7 +143,8 @@ class Shell(Enum):
     def locate(self, resource: str, node: str, score: str, *, promoted: bool = False) -> Command:
         """Adds a location constraint. One for the promoted role uses cibadmin, as the shells' names for
         that role depend on their release."""
-        id_ = re.sub(r"[^\w.-]", "_", f"{resource}-{'promoted-' * promoted}on-{node}-{score}")
+        role = "promoted-" if promoted else ""
+        id_ = re.sub(r"[^\w.-]", "_", f"{resource}-{role}on-{node}-{score}")
         if self is not Shell.NONE and not promoted and is_plain(resource) and is_plain(node):
             return self._command(
                 *(id_, resource, node, score),

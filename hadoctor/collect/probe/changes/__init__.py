@@ -1,12 +1,11 @@
-"""Finds what has changed on a node, and when its problems began. This runs after all other probes, and only
-if they show trouble (`collect/probe/node.py`).
+"""Finds what has changed on a node, and when its problems began. This runs after all other probes, and
+only if they show trouble (`collect/probe/node.py`).
 
-* `files` finds the changed files, and knows the files and units that each resource uses.
-* `cib` finds the changes to the CIB, and dates maintenance, standby, bans and orderly stops.
-* `logged` finds the changes that the logs show.
-
-An `Onset` is the time at which a current problem began. An `Origin` says since when a temporary setting or an
-orderly stop has been in effect, and who made it."""
+* `search` puts the fact `Changes` together.
+* `files` finds the changed files, and `dependencies` knows the files and units that each resource uses.
+* `cib` finds the changes to the CIB, and `logged` those that the logs show.
+* `onsets` finds when each current problem began.
+* `origins` finds since when each temporary setting or orderly stop has been in effect, and who made it."""
 
 from __future__ import annotations
 
@@ -20,8 +19,16 @@ from hadoctor.collect.inputs.snapshot import (
     installed_targets,
     subjects,
 )
-from hadoctor.collect.probe.changes import cib, files, logged
-from hadoctor.collect.probe.changes.files import ResourceDependencies
+from hadoctor.collect.probe.changes.cib import (
+    CibVersion,
+    attribute_origins,
+    cib_changes,
+    read_versions,
+    setting_origins,
+    stop_origins,
+)
+from hadoctor.collect.probe.changes.files import ROOTS, ResourceDependencies, file_changes
+from hadoctor.collect.probe.changes.logged import logged_changes, read_change_events
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
@@ -57,7 +64,7 @@ def find_changes(
     world: World,
     node: NodeSnapshot,
     events: Sequence[Event] | None = None,
-    roots: Sequence[str] = files.ROOTS,
+    roots: Sequence[str] = ROOTS,
     zone: int | None = None,
 ) -> Changes:
     """Returns the recent changes on a node, and the onsets of its problems.
@@ -69,17 +76,17 @@ def find_changes(
     facts = _cib_facts(node)
     pacemaker = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
     dependencies = ResourceDependencies(world, pacemaker)
-    events = logged.read_change_events(world, node) if events is None else events
+    events = read_change_events(world, node) if events is None else events
     installs = [event.time for event in events if event.kind == "package"]
-    versions, boot = cib.read_versions(world, since, zone), _boot_time(world)
+    versions, boot = read_versions(world, since, zone), _boot_time(world)
     sources = {
         "the CIB": versions
         if isinstance(versions, Unknown)
-        else list(cib.cib_changes(versions, pacemaker)),
-        "files": files.file_changes(world, roots, dependencies, since, installs),
+        else list(cib_changes(versions, pacemaker)),
+        "files": file_changes(world, roots, dependencies, since, installs),
     }
     unread = {name: source for name, source in sources.items() if isinstance(source, Unknown)}
-    all_changes = list(logged.logged_changes(events, dependencies))
+    all_changes = list(logged_changes(events, dependencies))
     all_changes += (
         change
         for source in sources.values()
@@ -107,8 +114,8 @@ def find_changes(
     )
     origins = (
         *_setting_origins(facts, versions, node.collected_at),
-        *cib.attribute_origins(events, node.collected_at),
-        *cib.stop_origins(node, events, boot or 0.0),
+        *attribute_origins(events, node.collected_at),
+        *stop_origins(node, events, boot or 0.0),
     )
     return Changes(
         tuple(kept), tuple(find_onsets(node, stored, events)), node.collected_at, unread, origins
@@ -118,7 +125,7 @@ def find_changes(
 def find_setting_origins(world: World, node: NodeSnapshot) -> Changes:
     """Returns only when and by whom the temporary settings, such as standby or a ban, were made. This is for
     a node without trouble, whose files and logs are not searched."""
-    versions = cib.read_versions(world, node.collected_at - LOOKBACK_SECONDS)
+    versions = read_versions(world, node.collected_at - LOOKBACK_SECONDS)
     return Changes(
         now=node.collected_at,
         origins=_setting_origins(_cib_facts(node), versions, node.collected_at),
@@ -126,7 +133,7 @@ def find_setting_origins(world: World, node: NodeSnapshot) -> Changes:
 
 
 def _setting_origins(
-    facts: Facts, versions: Sequence[cib.CibVersion] | Unknown, now: float
+    facts: Facts, versions: Sequence[CibVersion] | Unknown, now: float
 ) -> tuple[Origin, ...]:
     file = facts.get(PacemakerFile)
     if (
@@ -136,7 +143,7 @@ def _setting_origins(
         or not versions
     ):
         return ()
-    return tuple(cib.setting_origins(file.cib, versions, now))
+    return tuple(setting_origins(file.cib, versions, now))
 
 
 def _cib_facts(node: NodeSnapshot) -> Facts:
@@ -182,8 +189,7 @@ def _collapse_boot(
     shutdown = max(
         (time for time in shutdowns if time > boot - 3600), default=boot - BOOT_SECONDS_MIN
     )
-    # The kinds of changes (`Change.sort`) that every shutdown and boot makes.
-    automatic = (
+    made_by_every_boot = (
         NodeChangeKind.FILE,
         NodeChangeKind.FOLDER,
         NodeChangeKind.UNIT,
@@ -192,13 +198,12 @@ def _collapse_boot(
     kept = [
         change
         for change in all_changes
-        if change.sort not in automatic or not shutdown <= change.time <= end
+        if change.sort not in made_by_every_boot or not shutdown <= change.time <= end
     ]
     if shutdown < boot - BOOT_SECONDS_MIN:
         kept.append(
             Change(NodeChangeKind.BOOT, shutdown, "the host was shut down", topic=ChangeTopic.HOST)
         )
-    # `applies` means that a change puts earlier edits into effect.
     return [
         *kept,
         Change(
@@ -206,9 +211,6 @@ def _collapse_boot(
         ),
     ]
 
-
-# When the current problems of a node began. The kinds of events are defined, with the log lines that they
-# stand for, in the .txt files below facts/logs/.
 
 SHUTDOWN_SECONDS = 120.0
 """Seconds within which all nodes stop if somebody stops the cluster."""
@@ -240,14 +242,16 @@ def find_onsets(node: NodeSnapshot, cib_xml: bytes, events: Sequence[Event]) -> 
         lost = {event.values["peer"]: event.time for event in events if event.kind == "lost"}
         for name in sorted(offline & lost.keys()):
             yield Onset(ProblemKind.NODE, name, lost[name], f"{name} went missing")
-    for link in links.links if isinstance(links, KnetLinks) else ():
-        if not link.connected:
-            yield from _link_onset(link, events)
+    if isinstance(links, KnetLinks):
+        for link in links.links:
+            if not link.connected:
+                yield from _link_onset(link, events)
     if isinstance(cluster, ClusterState):
         yield from _resource_onsets(cluster, cib_xml, events)
-    for symptom in log.symptoms if isinstance(log, Log) else ():
-        if symptom.first:
-            yield Onset(ProblemKind.LOG, symptom.kind, symptom.first, "the first such message")
+    if isinstance(log, Log):
+        for symptom in log.symptoms:
+            if symptom.first:
+                yield Onset(ProblemKind.LOG, symptom.kind, symptom.first, "the first such message")
 
 
 def _daemon_onset(
@@ -262,9 +266,9 @@ def _daemon_onset(
 
     `working`, `stopping` and `failing` are the kinds of events that show each of these."""
     unit = f"{daemon.value}.service"
-    worked = max((event.time for event in events if event.kind in working), default=0.0)
+    working_since = max((event.time for event in events if event.kind in working), default=0.0)
     # Lines of the same second may be in any order.
-    later = [event for event in events if event.time >= worked - 1]
+    later = [event for event in events if event.time >= working_since - 1]
     failed = [
         event.time
         for event in later
@@ -273,10 +277,10 @@ def _daemon_onset(
     stopped = [event.time for event in later if event.kind == stopping]
     # Prefers the first stop since the daemon worked, because a later `corosync -t` also logs "exiting
     # normally". If it is not known to have worked, the last stop is used.
-    stopped = [time for time in stopped if time >= worked > 0][:1] or stopped
+    stopped = [time for time in stopped if time >= working_since > 0][:1] or stopped
     if failed or stopped:
         text = f"{daemon.value} {'failed' if failed else 'stopped'}"
-        yield Onset(daemon, "", failed[0] if failed else stopped[-1], text, worked)
+        yield Onset(daemon, "", failed[0] if failed else stopped[-1], text, working_since)
 
 
 def _missing_node_onset(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
@@ -288,14 +292,14 @@ def _missing_node_onset(node: RunningNode, events: Sequence[Event]) -> Iterator[
     # A membership without the node only dates its absence if the log also has what came before: the start
     # of corosync (the event `corosync`), or a membership with the node. The event `left` means that a node
     # has vanished without a leave message.
-    has_earlier_state, crashed, worked, nodeid = False, 0.0, 0.0, str(node.nodeid)
+    has_earlier_state, crashed, working_since, nodeid = False, 0.0, 0.0, str(node.nodeid)
     for event in events:
         if event.kind == "left":
             crashed = event.time
         elif event.kind == "corosync":
             has_earlier_state = True
         elif event.kind == "ring-members" and nodeid in event.values["ids"].split():
-            since, has_earlier_state, worked = None, True, event.time
+            since, has_earlier_state, working_since = None, True, event.time
         elif event.kind == "ring-members" and has_earlier_state:
             since = since or event.time
         elif event.kind == "stopped" and since and crashed < since - SAME_EVENT_SECONDS:
@@ -306,7 +310,7 @@ def _missing_node_onset(node: RunningNode, events: Sequence[Event]) -> Iterator[
         if event.kind == "left" and nodeid in event.values["id"].split()
     )
     if since := since or max(lost, default=None):
-        yield Onset(ProblemKind.NODE, node.name, since, f"{node.name} went missing", worked)
+        yield Onset(ProblemKind.NODE, node.name, since, f"{node.name} went missing", working_since)
 
 
 def _link_onset(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
@@ -319,19 +323,17 @@ def _link_onset(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
     )
     if start or down:
         # A link that went down later than right after the start must have worked from the start until then.
-        text, worked = (
+        text, working_since = (
             f"link {link.link} went down",
             start + SAME_EVENT_SECONDS if down > start + SAME_EVENT_SECONDS else 0.0,
         )
-        yield Onset(ProblemKind.LINK, str(link.link), max(start, down), text, worked)
+        yield Onset(ProblemKind.LINK, str(link.link), max(start, down), text, working_since)
 
 
 def _resource_onsets(
     cluster: ClusterState, cib_xml: bytes, events: Sequence[Event]
 ) -> Iterator[Onset]:
     """Yields when each failed or stopped resource failed or stopped."""
-    # `cluster.unfit` are the errors of first probes, such as "not installed", which Pacemaker does not count
-    # as failures.
     failed = {
         without_instance_number(failure.resource) for failure in (*cluster.failures, *cluster.unfit)
     }

@@ -73,7 +73,8 @@ def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> 
         details = [
             shorten_and_mask(describe_edit(edit, old, new), 110) for edit in edits[:EDITS_SHOWN]
         ]
-        details += [f"and {len(edits) - EDITS_SHOWN} more"] if edits[EDITS_SHOWN:] else []
+        if len(edits) > EDITS_SHOWN:
+            details.append(f"and {len(edits) - EDITS_SHOWN} more")
         about = dict.fromkeys(
             subject for edit in edits for subject in _affected_things(edit, old, new, pacemaker)
         )
@@ -177,21 +178,14 @@ def _affected_things(
     for key, _, setting in edit:
         names = referenced_ids(new[key] if key in new else old[key])
         for name in sorted(names | {key.name} if key.section == "resources" else names):
-            inside = (
-                member.id
-                for resource in (pacemaker.resources_named(name) if pacemaker else ())
-                for member in resource.walk()
-            )
+            named = pacemaker.resources_named(name) if pacemaker else ()
+            inside = (member.id for resource in named for member in resource.walk())
             yield from thing.resources(name, *inside)
         if key.section == "nodes":
             yield thing.node(key.name)
         if setting:
             yield thing.option(setting)
 
-
-# Finds since when the temporary settings and orderly stops of a node have been in effect, and who made them.
-# Such a time with its author is an `Origin`. The time must never be earlier than the evidence shows, because
-# a setting older than FORGOTTEN_AFTER counts as forgotten, and repairs end such settings without asking.
 
 STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
@@ -227,7 +221,9 @@ def setting_origins(
         for key, value in _temporary_settings(current).items()
         if latest.get(key) == value
     }
-    for newer, older in pairwise(reversed(versions) if pending else ()):
+    if not pending:
+        return
+    for newer, older in pairwise(reversed(versions)):
         before = _temporary_settings(older.cib)
         admin_epoch, epoch = older.number
         adjacent = newer.number in (older.number, (admin_epoch, epoch + 1))
@@ -303,8 +299,7 @@ def stop_origins(node: NodeSnapshot, events: Sequence[Event], boot: float) -> It
     enabled."""
     stack, services = node.facts.get(Stack), node.facts.get(Services)
     units = services.services if isinstance(services, Services) else ()
-    # No stop counts as orderly while the unit of either daemon is in trouble. STOP_INTENTS has an entry for
-    # each of the two daemons, whose `key` identifies its stop.
+    # No stop counts as orderly while the unit of either daemon is in trouble.
     if not isinstance(stack, Stack) or any(
         unit.active in ("failed", "activating") or unit.gave_up or unit.unmet_condition
         for unit in units

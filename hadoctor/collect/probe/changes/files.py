@@ -1,4 +1,4 @@
-"""Files that were edited, replaced or removed, or whose permissions have changed."""
+"""Finds the files that were edited, replaced or removed, or whose permissions have changed."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ _BACKUP_NAME = re.compile(
 def file_changes(
     world: World,
     roots: Sequence[str],
-    uses: ResourceDependencies,
+    dependencies: ResourceDependencies,
     since: float,
     installs: Sequence[float],
 ) -> list[Change] | Unknown:
@@ -96,7 +96,7 @@ def file_changes(
         return mounts._replace(why=f"the mounts are not known: {mounts.why}")
     shared_mounts = map(re.escape, mounts.shared_mount_points)
     skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in shared_mounts)))
-    named = {path for paths in uses.named.values() for path in paths}
+    named = {path for paths in dependencies.named.values() for path in paths}
     checked_paths = sorted(
         path for path in (*named, *DAEMON_FOLDERS) if not re.search(skipped, path)
     )
@@ -129,7 +129,8 @@ def file_changes(
     ]
     kept = [
         change._replace(
-            topic=topic_of(change.name), about=(*change.about, *uses.users_of_file(change.name))
+            topic=topic_of(change.name),
+            about=(*change.about, *dependencies.users_of_file(change.name)),
         )
         for change in _drop_package_changes(candidates, installs)
         if since <= change.time <= world.now() + 1
@@ -229,7 +230,7 @@ def _classify_changes(
     saved = {copy[1] for entry in entries if (copy := _BACKUP_NAME.fullmatch(entry.path))}
     for entry in entries:
         path, state, time = entry.path, entry.state, _change_time(entry)
-        # Creating or renaming a file sets its ctime and its folder's mtime (`entry.folder`) to the same time.
+        # Creating or renaming a file sets its ctime and its folder's mtime to the same time.
         moved = abs(time - entry.folder) < SAME_MOMENT
         # The content was written if the mtime is close to the ctime. Many programs write a new file and
         # then move it into place, so a moved file is allowed more time.
@@ -280,7 +281,6 @@ def _find_removals(
         # The folder's time only dates the removal if no other file in it changed in that second.
         if not isinstance(state, Unknown) and (folder, round(state.modified)) not in times:
             change = _file_change(path, state.modified, "is missing, and its folder changed")
-            # `sort` is the kind of the change.
             yield change._replace(sort=NodeChangeKind.FOLDER), True
     for path, state, parent_modified in entries:
         # An editor changes the folder when it ends and removes its temporary files, which may be long after
@@ -309,14 +309,13 @@ class _EarlierCopies:
         self._world = world
         self._repaired: dict[str, list[str]] = {}
         names = world.names(REPAIRS_FOLDER)
-        folders = [
-            f"{REPAIRS_FOLDER}/{repair}"
-            # Only the last five repairs are read.
-            for repair in (() if isinstance(names, Unknown) else names[-5:])
-        ]
+        last_repairs = () if isinstance(names, Unknown) else names[-5:]
+        folders = [f"{REPAIRS_FOLDER}/{repair}" for repair in last_repairs]
         entries = world.reads([f"{folder}/entry.json" for folder in folders], 1 << 20)
         for folder, data in zip(folders, entries, strict=True):
-            for path, copy in () if isinstance(data, Unknown) else _saved_copies(data):
+            if isinstance(data, Unknown):
+                continue
+            for path, copy in _saved_copies(data):
                 self._repaired.setdefault(path, []).append(f"{folder}/{copy}")
 
     def diff_with_latest(self, path: str) -> tuple[str, ...]:
@@ -326,7 +325,9 @@ class _EarlierCopies:
         copies = [*self._repaired.get(path, ())]
         folders = (folder, *BACKUP_FOLDERS)
         for place, names in zip(folders, self._world.listings(folders), strict=True):
-            for candidate in () if isinstance(names, Unknown) else names:
+            if isinstance(names, Unknown):
+                continue
+            for candidate in names:
                 copy = candidate.startswith(name) and _BACKUP_NAME.fullmatch(candidate)
                 if (copy and copy[1] == name) or (candidate == name and place != folder):
                     copies.append(f"{place}/{candidate}")
@@ -362,8 +363,8 @@ _UNIT_PATH_SETTINGS = ("Exec", "EnvironmentFile", "WorkingDirectory", "Condition
 class ResourceDependencies:
     """The files and systemd units that each resource uses."""
 
-    def __init__(self, world: World, model: Pacemaker | None) -> None:
-        resources = model.primitives if model else ()
+    def __init__(self, world: World, pacemaker: Pacemaker | None) -> None:
+        resources = pacemaker.primitives if pacemaker else ()
         self._units = {resource.id: service_units(resource) for resource in resources}
         names = sorted({unit for unit_names in self._units.values() for unit in unit_names})
         paths = [f"{folder}/{unit}" for unit in names for folder in UNIT_FOLDERS]

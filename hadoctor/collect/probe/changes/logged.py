@@ -1,8 +1,5 @@
-"""Finds the changes that the logs show: to units, packages, the firewall and the clock, and commands run with
-sudo.
-
-A change's `about` lists the units and resources that it concerns. `applies=True` marks a change that puts
-earlier edits into effect, such as a restart."""
+"""Finds the changes that the logs show: to units, packages, the firewall and the clock, and commands run
+with sudo."""
 
 from __future__ import annotations
 
@@ -52,15 +49,13 @@ firewall. Other command lines may contain anything."""
 
 
 def change_clues() -> dict[str, int]:
-    """Returns the texts that select the log lines about changes, each with 0 as the number of context lines
-    to include before it."""
+    """Returns the texts that select the log lines about changes, each with its number of context lines."""
     return catalogue.clues("change")
 
 
 def read_change_events(world: World, node: NodeSnapshot) -> list[Event]:
     """Reads the events about changes from the node's journal or log files."""
     log, since = node.facts.get(Log), int(node.collected_at - LOOKBACK_SECONDS)
-    # `log.read` names the files and commands from which the logs were read.
     sources = log.read if isinstance(log, Log) else ()
     paths = [*PACKAGE_LOGS, *(() if "journalctl" in sources else (*sources, *AUTH_LOGS))]
     calls: list[tuple[Any, ...]] = [(read_log_file, path, since) for path in paths]
@@ -84,12 +79,18 @@ def extract_events(records: Iterable[Record], node: NodeSnapshot) -> list[Event]
     return sorted((event for event in all_events if event.time), key=lambda event: event.time)
 
 
-def logged_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
-    yield from _unit_changes(all_events, uses)
-    yield from _package_changes([event for event in all_events if event.kind == "package"], uses)
+def logged_changes(
+    all_events: Sequence[Event], dependencies: ResourceDependencies
+) -> Iterator[Change]:
+    yield from _unit_changes(all_events, dependencies)
+    yield from _package_changes(
+        [event for event in all_events if event.kind == "package"], dependencies
+    )
     latest: dict[str, float] = {}
     for event in all_events:
-        change = _command_change(event, uses) if event.kind == "sudo" else _setting_change(event)
+        change = (
+            _command_change(event, dependencies) if event.kind == "sudo" else _setting_change(event)
+        )
         if change and event.time - latest.get(change.text, 0) > SAME_EVENT_SECONDS:
             yield change
         if change:
@@ -126,7 +127,7 @@ def quotable_command(command: str) -> str:
     return redact_line(shorten_and_mask(tool + blank + arguments))
 
 
-def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
+def _command_change(event: Event, dependencies: ResourceDependencies) -> Change | None:
     """Returns the change for a command that was run with sudo, or None if the command is irrelevant."""
     if not (line := quotable_command(event.values["command"])):
         return None
@@ -135,13 +136,15 @@ def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
     about = (
         used
         for word in line.split()
-        for used in (*uses.users_of_unit(word), *uses.users_of_file(word))
+        for used in (*dependencies.users_of_unit(word), *dependencies.users_of_file(word))
     )
     text = f"{event.values['user']} ran '{line}'"
     return Change(NodeChangeKind.COMMAND, event.time, text, line, topic, tuple(about))
 
 
-def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
+def _unit_changes(
+    all_events: Sequence[Event], dependencies: ResourceDependencies
+) -> Iterator[Change]:
     """Yields the starts, stops and reloads of units that neither Pacemaker nor systemd caused."""
     transitions = [
         (event.time, event.values["verb"], unit_name(event))
@@ -162,22 +165,22 @@ def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> It
     for name, group in groupby(
         sorted(transitions, key=lambda row: (row[2], row[0])), lambda row: row[2]
     ):
-        # `about[0]` is the unit itself, and `about[1:]` are the resources that use it.
-        topic, about = topic_of(name), (thing.unit(f"{name}.service"), *uses.users_of_unit(name))
+        topic, users = topic_of(name), dependencies.users_of_unit(name)
+        about = (thing.unit(f"{name}.service"), *users)
         if re.search(
             r"\.(?:mount|target|slice|scope|socket|timer)$|^target |dispatcher|tmpfiles", name
         ):
             continue
         for time, action in _unit_actions((time, verb) for time, verb, _ in group):
             if action in ("stopped", "restarted") and _was_noticed_by_monitor(
-                all_events, time, about[1:]
+                all_events, time, users
             ):
                 yield Change(NodeChangeKind.UNIT, time, f"{name} was stopped", name, topic, about)
             # Three cases are automatic: Pacemaker starts and stops the units of its resources, systemd
             # restarts a unit that has failed, and systemd starts and stops Pacemaker's units together with
             # corosync.
             automatic = (
-                (bool(about[1:]) and action != "reloaded")
+                (bool(users) and action != "reloaded")
                 or any(
                     unit == name and abs(time - at) < SAME_EVENT_SECONDS
                     for at, unit in auto_restarts
@@ -187,7 +190,7 @@ def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> It
                     and any(abs(time - at) < RESTART_SECONDS for at in corosync_times)
                 )
             )
-            if not automatic and (topic is not ChangeTopic.OTHER or about[1:]):
+            if not automatic and (topic is not ChangeTopic.OTHER or users):
                 text = f"{name} was {action}"
                 yield Change(
                     NodeChangeKind.UNIT, time, text, name, topic, about, applies=action != "stopped"
@@ -230,7 +233,9 @@ def _unit_actions(transitions: Iterable[tuple[float, str]]) -> list[tuple[float,
     return actions
 
 
-def _package_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
+def _package_changes(
+    all_events: Sequence[Event], dependencies: ResourceDependencies
+) -> Iterator[Change]:
     """Yields one change for each run of the package manager. The change names the most relevant packages
     first."""
     runs: list[list[Event]] = []
@@ -240,7 +245,7 @@ def _package_changes(all_events: Sequence[Event], uses: ResourceDependencies) ->
         runs[-1].append(event)
 
     def rank(event: Event) -> tuple[bool, int]:
-        return not uses.users_of_unit(event.values["name"]), list(ChangeTopic).index(
+        return not dependencies.users_of_unit(event.values["name"]), list(ChangeTopic).index(
             topic_of(event.values["name"])
         )
 
@@ -249,7 +254,7 @@ def _package_changes(all_events: Sequence[Event], uses: ResourceDependencies) ->
         names = list(dict.fromkeys(event.values["name"] for event in run))
         verbs = {_PACKAGE_VERBS.get(event.values["verb"].lower(), "installed") for event in run}
         what = f"packages {listed(names, 3)} were" if names[1:] else f"package {names[0]} was"
-        about = tuple(resource for name in names for resource in uses.users_of_unit(name))
+        about = tuple(resource for name in names for resource in dependencies.users_of_unit(name))
         details = tuple(
             f"{event.values['name']} {event.values['old']} to {event.values['new']}"
             for event in run[:3]

@@ -1,4 +1,4 @@
-"""The agent behind `remote.world.Simulator`: runs crm_simulate on copies of a CIB, and changes nothing.
+"""The agent behind `remote.simulator`: runs crm_simulate on copies of a CIB, and changes nothing.
 
 The CIB that arrives has asterisks instead of passwords. The scheduler would treat them as changed
 parameters and restart their resources. So the passwords are restored for the run, and masked in its
