@@ -136,7 +136,7 @@ def _effect_of_bad_node_address(
     if corosync.target.since("3.0"):
         return Blocks.LOAD if corosync.reads_nodelist or is_local else None
     if is_local:
-        # In 2.x, `Corosync.local` is a node whose ring0_addr is usable. So only the address of a further
+        # In 2.x, the assumed local node has a usable ring0_addr. So only the address of a further
         # ring can be bad. Corosync rejects that, as all rings must have the same family.
         return Blocks.LOAD if number else None
     # If no node has a usable ring0_addr, the host cannot find itself in the nodelist. Corosync then needs an

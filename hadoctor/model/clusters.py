@@ -183,8 +183,7 @@ class Claim(NamedTuple):
 
 
 class Clash(NamedTuple):
-    """Two clusters that claim the same address: `cluster` with the claim `claim`, and the earlier cluster
-    `owner` with the claim `owner_claim`."""
+    """Two clusters that claim the same address: each with its claim."""
 
     claim: Claim
     cluster: Cluster
@@ -473,7 +472,7 @@ def _comparable_value(entry: Entry) -> object:
         if isinstance(parsed, address.Literal):
             return parsed
     if option and option.kind is Kind.WORD and not option.refused_at and option.words:
-        # Without `refused_at`, corosync does not reject an unknown word but uses the default instead.
+        # corosync does not reject an unknown word of this option, but uses the default instead.
         return entry.value if entry.value in option.words else option.default or None
     return entry.value
 

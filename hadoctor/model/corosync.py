@@ -148,7 +148,7 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def possible_local_nodes(self) -> tuple[NodelistNode, ...]:
-        """Returns the nodes that can be the local node; only `local`, if that is known."""
+        """Returns the nodes that can be the local node; only the assumed one, if there is one."""
         if self.local:
             return (self.local,)
         if self.target.since("3.0"):
@@ -469,10 +469,9 @@ def count_votes(
 ) -> VoteCount:
     """Returns the vote count of a partition whose nodes have `node_votes` together.
 
-    `device` says whether the quorum device votes for the partition. `members` is the number of its
-    nodes; more than two disable two_node. `started` is the file that the daemons were started with
-    before they reloaded `conf`. A reload does not change the tie breaker. With expected_votes_tracking, it
-    does not lower the expected votes either.
+    `members` is the number of its nodes; more than two disable two_node. `started_with` is the file that the
+    daemons had before they reloaded `conf`. A reload does not change the tie breaker. With
+    expected_votes_tracking, it does not lower the expected votes either.
     """
     votes, initial = conf.votes, (started or conf).votes
     expected, device_votes = votes.expected, 0

@@ -3,7 +3,7 @@
 A link exists if the nodelist has an address for it, or if an interface section stores a key for it.
 With udp, and in 2.x, interface sections count only for links on which the local node has an address.
 The file does not say which node is the local one. So the first node with a literal IP address is
-assumed to be local (see `Corosync.local`). If there is no such node, only the links that all possible
+assumed to be local. If there is no such node, only the links that all possible
 local nodes have count."""
 
 from __future__ import annotations

@@ -54,7 +54,7 @@ unknown."""
 
 
 class FieldCondition(NamedTuple):
-    """A condition that holds if the packet's values for `fields` are in `pool`, or not in it if
+    """A condition that holds if the packet's values for `fields` are among the listed values, or are not if
     `negated`."""
 
     fields: tuple[PacketField, ...]

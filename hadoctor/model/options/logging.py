@@ -132,7 +132,7 @@ OPTIONS: tuple[Option, ...] = (
     ),
     *_log_output_options("logging.logger_subsys", top=False),
     # corosync only stores a `logging_daemon` section for another program, whatever its content. So no word
-    # in these options is certain to be rejected, and `refused_at` is empty below.
+    # in these options is certain to be rejected, and `rejection_stage` is empty below.
     Option(
         "logging.logging_daemon.name",
         Kind.TEXT,

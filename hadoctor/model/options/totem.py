@@ -57,7 +57,7 @@ OPTIONS: tuple[Option, ...] = (
         source=MANUAL,
     ),
     # Before 3.1 the daemon silently replaces an unknown transport by the default, so the first two rows
-    # have no `refused_at`.
+    # have no `rejection_stage`.
     Option(
         "totem.transport",
         Kind.WORD,

@@ -209,7 +209,7 @@ def constrained_resources(pacemaker: Pacemaker, *kinds: type[Constraint]) -> set
 class ConstraintPair(NamedTuple):
     """Two resources that a constraint links: `follower` is placed with `leader`, or acts after it.
 
-    `as_follower` and `as_leader` are their entries in the constraint, with the role or action."""
+    Their members in the constraint have the role or action."""
 
     constraint: Colocation | Order
     follower: Resource

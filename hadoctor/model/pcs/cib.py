@@ -312,8 +312,8 @@ class Cib:
     ) -> None:
         """Sets pairs in an attribute list.
 
-        An empty value removes its pair, unless `empty` is true. Some commands use only the first
-        `name_in_id` characters of a name for its id."""
+        An empty value removes its pair, unless `keep_empty` is true. Some commands use only the
+        first `name_in_id` characters of a name for its id."""
         for name, value, at in pairs:
             old = self._pairs.get((nvset, name.text))
             index = None if old is None else nvset.children.index(old)
@@ -336,7 +336,7 @@ class Cib:
         empty: bool = False,
     ) -> None:
         """Sets pairs in the owner's first list with this tag. If a new list is needed, it becomes the last
-        child, or the first child if `first` is true."""
+        child, or the first child if `as_first_child` is true."""
         nvset = owner.first(tag)
         if nvset is None:
             places = [pair.at for pair in pairs if pair.value.text or empty]

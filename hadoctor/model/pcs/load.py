@@ -39,9 +39,9 @@ class LoadedPcs(NamedTuple):
 
     `refusals` are the errors for which pcs would reject a command, and `old_forms` the syntax that newer
     releases reject. `undefined_names` are names that a command changes but the text does not define.
-    `unchecked` lists the commands whose effect the text does not show. `confs` holds the corosync.conf of
-    each `cluster setup`, and `excerpt` the corosync options that are set without such a command.
-    `undone` lists the commands that a later `cib-push` overwrites."""
+    `unchecked` lists the commands whose effect the text does not show. `corosync_confs` holds the file of
+    each `cluster setup`, and `corosync_excerpt` the options that are set without such a command.
+    `overwritten_commands` lists the commands that a later `cib-push` overwrites."""
 
     commands: tuple[Invocation, ...]
     configuration: Element

@@ -159,7 +159,7 @@ def differing_parts(key: Key, old: Element, new: Element) -> Iterator[ObjectPart
 
 def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: Element) -> Element:
     """Returns the old configuration with these parts taken from the new one. The root element is a copy of
-    `like`, without its children."""
+    `root`, without its children."""
     chosen = {key: _shallow_copy(element) for key, element in old.items()}
     for key, tag, name in parts:
         if tag:
