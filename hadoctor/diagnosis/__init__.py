@@ -1,16 +1,20 @@
 """Diagnoses a cluster from snapshots of its nodes. A single node counts as a cluster of one.
 
-`run.diagnose` is the entry point.
+`run.diagnose` is the entry point. `pasted` calls it for pasted text, and `saved_nodes` serves `check`.
 
-* `bundles`, `pasted_nodes` and `pasted` make snapshots from support bundles and pasted text.
-* `graph` says which condition leads to which, and finds the nodes and conditions of each finding.
-* `causes` arranges the findings as root causes with their consequences.
-* `advice` rewrites the next step of a finding with what is known about the whole cluster.
-* `account` joins the causes with the incidents in the logs, and says what the cluster is doing now.
-* `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
-  nodes or saved facts, which `compare` finds. It also lists the nodes that are out of service on purpose.
-* `correlation` says which changes can lead to which failures, for `suspects`, `compare` and `history/`.
-* `takeover` says whether the remaining nodes can serve the resources of others.
-* `stop` says whether nodes may be stopped, and `reboot` whether they would come back.
-* `monitoring` says whether the cluster is ready after planned work, and would survive the loss of a node.
-* `history/` reconstructs past incidents from the logs."""
+* `input_files` reads the files to diagnose. `bundles` and `bundle_facts` make snapshots from support
+  bundles, and `pasted_parts` and `pasted_nodes` from pasted text. `wanted_output` says what to paste next.
+* `cluster_members` says which nodes belong to one cluster.
+* `graph` says which condition leads to which, and `urgency` ranks findings.
+* `root_causes/` arranges the findings as root causes with their consequences.
+* `advice` rewrites the next step of a finding with what is known about the whole cluster, and
+  `ssh_failures` names the cause that also keeps ssh from a node.
+* `history/` reconstructs past incidents from the logs. `recent_incidents` finds those of a diagnosis, and
+  `incident_causes` joins them with the causes. `current_transition` says what the cluster is doing now.
+* `hints/` adds recent changes to the causes, and `comparison/` differences from healthy nodes or saved
+  facts. `correlation` says which changes can lead to which failures, for these two and for `history/`.
+* `planned_states` lists the nodes that are out of service on purpose.
+* `takeover` says whether the remaining nodes can serve the resources of others, by what `examined_nodes`
+  knows of them. `stop` says whether nodes may be stopped, and `reboot` whether they would come back.
+* `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
+  survive the loss of a node. Both use the member that `member_view` chooses."""

@@ -1,11 +1,8 @@
-"""Joins the incidents in the logs with the present state, so that all commands give one account of a cluster.
+"""Joins the incidents in the logs with the causes of a diagnosis, so that all commands give one account
+of a cluster.
 
-An incident whose node or resource is still down becomes part of the finding that shows this. Any other one
-is mentioned in a single line. While the cluster moves resources, a headline says so.
-
-A `Cause` has a root `finding` and the findings that follow from it (`consequences`). A finding's
-`causal_role` says which conditions it `shows` as a symptom, and which it `causes`. The field
-`Finding.shows` is set only in findings that come from a log message."""
+An incident whose node or resource is still down becomes part of the finding that shows this. Any other
+one is mentioned in a single line."""
 
 from __future__ import annotations
 
@@ -57,8 +54,6 @@ from hadoctor.thing import ThingKind
 if TYPE_CHECKING:
     from hadoctor.scheduler.transition import ClusterAction
 
-# The incidents of a diagnosis. The modules of `history` are only imported if there is a sign of one.
-
 
 def find_history(snapshots: Snapshots) -> History | None:
     """Returns the incidents in the logs of the nodes, or None if there are none."""
@@ -109,8 +104,8 @@ def latest_incident(
     """Returns the latest incident that concerned one of the nodes or resources."""
     for incident in reversed(history.incidents):
         affected = {*incident.resources, *(outage.resource for outage in incident.outages)}
-        involved = _hosts((incident.node or "", *incident.fenced, *incident.lost))
-        if not affected.isdisjoint(resources) or involved & _hosts(nodes):
+        involved = comparable_names((incident.node or "", *incident.fenced, *incident.lost))
+        if not affected.isdisjoint(resources) or involved & comparable_names(nodes):
             return incident
     return None
 
@@ -126,12 +121,12 @@ def main_incident(history: History) -> Incident:
     return max(reversed(latest), key=lambda incident: bool(incident.fenced))
 
 
-def _hosts(names: Collection[str]) -> frozenset[str]:
+def comparable_names(names: Collection[str]) -> frozenset[str]:
     """Returns node names without case and domain, as logs and configurations differ in these."""
     return frozenset(filter(None, map(comparable_name, names)))
 
 
-def _seconds_since(moment: float, history: History, snapshots: Snapshots) -> float:
+def seconds_since(moment: float, history: History, snapshots: Snapshots) -> float:
     """Returns how long before the snapshots something happened, by the clock that the history uses."""
     clocks = {
         member.name: log.now
@@ -141,16 +136,14 @@ def _seconds_since(moment: float, history: History, snapshots: Snapshots) -> flo
     return (clocks.get(history.clock) or max(clocks.values(), default=history.last)) - moment
 
 
-# Incidents as causes.
-
-JUST_NOW = 60.0
+JUST_NOW_SECONDS = 60.0
 """Seconds after its end in which an incident may be newer than the state that the probes have read."""
-CLOCK_RECOVERY = 900.0
+CLOCK_RECOVERY_SECONDS = 900.0
 """Seconds for which a clock may still be wrong because its machine was frozen."""
 MAX_QUOTED_STEPS = 3
 
 
-class _Sign(IntEnum):
+class _DownSign(IntEnum):
     """How a finding shows that a node is down, the most direct way first."""
 
     KILLED = auto()
@@ -164,12 +157,12 @@ class _Sign(IntEnum):
 
 
 _SIGN_CONDITIONS = {
-    _Sign.KILLED: Condition.DAEMON_KILLED,
-    _Sign.DAEMON: Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN,
-    _Sign.MEMBERSHIP: Condition.NODE_ABSENT,
-    _Sign.ALONE: Condition.NODE_ABSENT,
-    _Sign.PACEMAKER: Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condition.FENCED,
-    _Sign.LINKS: Condition.LINK_DOWN,
+    _DownSign.KILLED: Condition.DAEMON_KILLED,
+    _DownSign.DAEMON: Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN,
+    _DownSign.MEMBERSHIP: Condition.NODE_ABSENT,
+    _DownSign.ALONE: Condition.NODE_ABSENT,
+    _DownSign.PACEMAKER: Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condition.FENCED,
+    _DownSign.LINKS: Condition.LINK_DOWN,
 }
 
 
@@ -191,8 +184,10 @@ def with_incidents(
     linker = _IncidentLinker(list(causes), history, snapshots, roster)
     for incident in reversed(history.incidents):
         linker.link(incident)
-    behind = next((cause.incident for cause in linker.causes if cause.incident), None)
-    return linker.causes, Account(behind or main_incident(history), history, linker.recent())
+    explaining_incident = next((cause.incident for cause in linker.causes if cause.incident), None)
+    return linker.causes, Account(
+        explaining_incident or main_incident(history), history, linker.describe_unlinked()
+    )
 
 
 def _with_silent_nodes(cause: Cause, snapshots: Snapshots, roster: Roster) -> Cause:
@@ -203,7 +198,7 @@ def _with_silent_nodes(cause: Cause, snapshots: Snapshots, roster: Roster) -> Ca
         return cause
     names = roster.nodes_about(root)
     if not names or names - {
-        name for member in snapshots.members for name in _silent_members(member)
+        name for member in snapshots.members for name in silent_members(member)
     }:
         return cause
     step = f"check whether {listed(sorted(names))} is still running, and diagnose again in a few seconds"
@@ -218,74 +213,84 @@ class _IncidentLinker:
     ) -> None:
         self.causes, self.history, self.snapshots, self.roster = causes, history, snapshots, roster
         logs = (member.facts.get(Log) for member in snapshots.members)
-        self.pasted = any(isinstance(log, Log) and log.pasted for log in logs)
+        self.is_pasted = any(isinstance(log, Log) and log.pasted for log in logs)
         self.described: list[Incident] = []
         """The incidents that a finding already describes."""
-        self.settled: frozenset[str] = frozenset()
+        self.lost_later: frozenset[str] = frozenset()
         """The nodes that were lost in the incidents linked so far. Those incidents are later in time, so an
         earlier one cannot explain the present state of these nodes."""
-        self.sending = _sending_nodes(snapshots.members)
+        self.sending_nodes = _sending_nodes(snapshots.members)
 
     def link(self, incident: Incident) -> None:
-        absent = self._hosts(incident.absent)
-        down = absent - self.settled
+        absent = self._canonical_names(incident.absent)
+        down = absent - self.lost_later
         # A node whose packets arrive is no longer down: it has been started again. The exception is a node
         # that is cut off from the network, which may send packets all along.
         if incident.trigger is not Trigger.CUT_OFF:
-            down -= self.sending
+            down -= self.sending_nodes
         # Pasted lines that report a loss are about that incident, even if the node is back.
-        logged = self._hosts(incident.lost) - self.settled if self.pasted else frozenset()
-        self.settled |= self._hosts(incident.lost)
-        if down or logged:
-            self._link_node(incident, down, logged)
+        logged_as_lost = (
+            self._canonical_names(incident.lost) - self.lost_later
+            if self.is_pasted
+            else frozenset()
+        )
+        self.lost_later |= self._canonical_names(incident.lost)
+        if down or logged_as_lost:
+            self._link_node(incident, down, logged_as_lost)
         if incident.trigger is Trigger.FAILURE and incident not in self.described:
             self._link_resources(incident)
         elif incident.trigger is Trigger.STOOD_STILL and incident not in self.described:
             self._link_clock(incident)
 
-    def _hosts(self, names: Collection[str]) -> frozenset[str]:
-        return _hosts([self.roster.aliases.get(name, name) for name in names])
+    def _canonical_names(self, names: Collection[str]) -> frozenset[str]:
+        return comparable_names([self.roster.aliases.get(name, name) for name in names])
 
     def _seen_on(self, reported: Reported) -> frozenset[str]:
-        return self._hosts(reported.on or [self.roster.node_of(reported.finding.at)])
+        return self._canonical_names(reported.on or [self.roster.node_of(reported.finding.at)])
 
     def _age(self, moment: float) -> float:
-        return _seconds_since(moment, self.history, self.snapshots)
+        return seconds_since(moment, self.history, self.snapshots)
 
     def _sentence(self, incident: Incident) -> str:
         # Pasted lines do not say what time it is.
-        when = "" if self.pasted else f" ({ago(self._age(incident.start))})"
+        when = "" if self.is_pasted else f" ({ago(self._age(incident.start))})"
         return incident.cause + when
 
-    def _sign(self, reported: Reported, incident: Incident, down: frozenset[str]) -> _Sign | None:
+    def _sign(
+        self, reported: Reported, incident: Incident, down: frozenset[str]
+    ) -> _DownSign | None:
         """Returns how a finding shows that one of the nodes `down` is down, or None if it does not."""
-        shows, named = causal_role(reported).shows, self._hosts(self.roster.nodes_about(reported))
+        shows = causal_role(reported).shows
+        named = self._canonical_names(self.roster.nodes_about(reported))
         is_death = incident.trigger is Trigger.DAEMON_DIED and bool(reported.finding.shows)
         # `causal_role` drops a condition from `shows` if the log message also gives its reason. A killed
         # daemon must count here even then.
         shows |= reported.finding.shows & Condition.DAEMON_KILLED
         observer = self.roster.node_of(reported.finding.at)
         nodes = {
-            _Sign.KILLED: self._seen_on(reported) if is_death else frozenset(),
-            _Sign.DAEMON: self._seen_on(reported),
+            _DownSign.KILLED: self._seen_on(reported) if is_death else frozenset(),
+            _DownSign.DAEMON: self._seen_on(reported),
             # A message of corosync has only the ID of the node that it lost. A count of votes shows
             # only that a node other than the observer is missing.
-            _Sign.MEMBERSHIP: named
+            _DownSign.MEMBERSHIP: named
             or (down if reported.finding.shows else down - self._seen_on(reported)),
-            _Sign.ALONE: self._hosts([] if _went_down(incident) else [observer]),
-            _Sign.PACEMAKER: named,
-            _Sign.LINKS: named if self._age(incident.end) < JUST_NOW else frozenset(),
+            _DownSign.ALONE: self._canonical_names([] if nodes_went_down(incident) else [observer]),
+            _DownSign.PACEMAKER: named,
+            _DownSign.LINKS: named if self._age(incident.end) < JUST_NOW_SECONDS else frozenset(),
         }
         return next(
-            (sign for sign in _Sign if shows & _SIGN_CONDITIONS[sign] and nodes[sign] & down), None
+            (sign for sign in _DownSign if shows & _SIGN_CONDITIONS[sign] and nodes[sign] & down),
+            None,
         )
 
-    def _link_node(self, incident: Incident, down: frozenset[str], logged: frozenset[str]) -> None:
+    def _link_node(
+        self, incident: Incident, down: frozenset[str], logged_as_lost: frozenset[str]
+    ) -> None:
         """Makes the incident the cause of the findings that only say that its nodes are down. A defect that
         explains these findings stays their cause.
 
-        `down` are the nodes that are still down. `logged` are those whose loss pasted log lines report."""
-        went_down = _went_down(incident)
+        `down` are the nodes that are still down. `logged_as_lost` is only set for pasted log lines."""
+        went_down = nodes_went_down(incident)
         symptoms, signs = [], []
         for number, cause in enumerate(self.causes):
             shown = [
@@ -293,19 +298,19 @@ class _IncidentLinker:
                 for reported in cause.findings
                 if (
                     sign := self._sign(
-                        reported, incident, logged if reported.finding.shows else down
+                        reported, incident, logged_as_lost if reported.finding.shows else down
                     )
                 )
                 is not None
             ]
-            if cause.incident and shown and incident.is_orderly and not self.pasted:
+            if cause.incident and shown and incident.is_orderly and not self.is_pasted:
                 self.causes[number] = self._with_earlier_stop(cause, incident, shown[0][1])
             if cause.incident or not shown:
                 continue
             self.causes[number] = cause._replace(incident=incident)
             root = cause.finding
             # No packet comes back from a node that is down, which says nothing about the network. That
-            # applies to measurements, to causes found `by_exclusion` of others, and to traced packets.
+            # applies to measurements, to causes found by ruling out others, and to traced packets.
             is_silence = (
                 went_down
                 and (
@@ -313,11 +318,11 @@ class _IncidentLinker:
                     or root.finding.by_exclusion
                     or isinstance(root.finding.data, Trail)
                 )
-                and frozenset() < self._hosts(self.roster.nodes_about(root)) <= down
+                and frozenset() < self._canonical_names(self.roster.nodes_about(root)) <= down
             )
             if is_silence or (
                 shown[0][1] is root
-                and (shown[0][0] is _Sign.KILLED or not causal_role(root).causes)
+                and (shown[0][0] is _DownSign.KILLED or not causal_role(root).causes)
             ):
                 symptoms.append(number)
                 signs += shown if is_silence else shown[:1]
@@ -327,11 +332,11 @@ class _IncidentLinker:
         # An orderly stop may have followed an error that was not understood.
         is_doubtful = incident.trigger is Trigger.SHUT_DOWN and not self.history.complete
         if (incident.trigger is Trigger.UNKNOWN and not incident.fenced) or (
-            is_doubtful and self.pasted
+            is_doubtful and self.is_pasted
         ):
             return
         sign, root = min(signs, key=lambda entry: entry[0])
-        follows = [
+        consequences = [
             reported._replace(follows_from=root.code)
             for number in symptoms
             for reported in self.causes[number].findings
@@ -341,14 +346,14 @@ class _IncidentLinker:
             root, incident, sign, down if went_down else frozenset()
         )
         affected = (
-            name for reported in (root, *follows) for name in reported.affects or reported.on
+            name for reported in (root, *consequences) for name in reported.affects or reported.on
         )
         root = root._replace(
             finding=finding,
             follows_from="",
             affects=self.roster.ordered(frozenset(affected) - set(root.on)),
         )
-        self._put_first(Cause(root, tuple(follows), incident=incident), symptoms)
+        self._put_first(Cause(root, tuple(consequences), incident=incident), symptoms)
 
     def _with_earlier_stop(self, cause: Cause, stop: Incident, shown: Reported) -> Cause:
         """Returns a cause that has a later incident, with the stop of another node that it is about. `shown`
@@ -360,18 +365,18 @@ class _IncidentLinker:
         return cause._replace(finding=root, earlier_stops=(*cause.earlier_stops, stop))
 
     def _explained_by_incident(
-        self, root: Reported, incident: Incident, sign: _Sign, went_down: frozenset[str]
+        self, root: Reported, incident: Incident, sign: _DownSign, went_down: frozenset[str]
     ) -> Finding:
         """Returns a finding with the incident as its reason. The rule's own assumptions and advice are
         replaced if they are only about the nodes that `went_down`."""
-        if sign is _Sign.KILLED:
+        if sign is _DownSign.KILLED:
             return root.finding
         finding, orderly = (
             self._with_incident_first(root.finding, incident),
             incident.trigger is Trigger.SHUT_DOWN,
         )
         advice = "" if orderly else next(iter(incident.advice), "")
-        if sign is _Sign.DAEMON:
+        if sign is _DownSign.DAEMON:
             if orderly and self._has_failed_since(root, incident):
                 return root.finding
             if orderly:
@@ -383,10 +388,9 @@ class _IncidentLinker:
                 return finding._replace(fix=guided(f"{advice}. Afterwards: {finding.fix.title}"))
             return finding
         names = sorted(self.roster.nodes_about(root))
-        if not frozenset() < self._hosts(names) <= went_down:
+        if not frozenset() < self._canonical_names(names) <= went_down:
             return finding
-        # `Alive` means that the hosts are known to be up. `guess` is the rule's assumption about the cause,
-        # which the incident replaces.
+        # The incident replaces the rule's assumption about the cause.
         if isinstance(finding.data, Alive) and not orderly:
             return finding._replace(guess="", by_exclusion=False)
         start = sh("systemctl start pacemaker")
@@ -407,7 +411,7 @@ class _IncidentLinker:
             unit = services.get("corosync") if isinstance(services, Services) else None
             failure = log.failed_exit if isinstance(log, Log) else None
             # A corosync that cannot read its configuration does not find its log file: only systemd knows.
-            if self._hosts([member.name]) <= self._seen_on(reported) and (
+            if self._canonical_names([member.name]) <= self._seen_on(reported) and (
                 (unit and unit.result == "exit-code")
                 or (failure and (failure.last or 0) > incident.start)
             ):
@@ -420,7 +424,6 @@ class _IncidentLinker:
         notes = (note for note in self._notes(incident) if note.at.text not in quoted_lines)
         return finding._replace(
             message=f"{self._sentence(incident)}; {finding.message}",
-            # `common` is the part of the message by which equal findings of different nodes are merged.
             common=finding.common or finding.message,
             notes=(*notes, *finding.notes),
         )
@@ -464,7 +467,7 @@ class _IncidentLinker:
                 incident.trigger is Trigger.DAEMON_DIED
                 and any(
                     causal_role(other.finding).causes & Condition.PACEMAKER_FAILING
-                    and self._seen_on(other.finding) == self._hosts([incident.node or ""])
+                    and self._seen_on(other.finding) == self._canonical_names([incident.node or ""])
                     for other in others[:place]
                 )
             )
@@ -504,15 +507,15 @@ class _IncidentLinker:
             if (
                 not cause.incident
                 and (layer_of(root), when_of(root)) == ("time", When.NOW_WITHOUT_OUTAGE)
-                and self._seen_on(root) == self._hosts([incident.node or ""])
-                and self._age(incident.end) < CLOCK_RECOVERY
+                and self._seen_on(root) == self._canonical_names([incident.node or ""])
+                and self._age(incident.end) < CLOCK_RECOVERY_SECONDS
             ):
                 root = root._replace(finding=self._with_incident_first(root.finding, incident))
                 self.described.append(incident)
                 self._put_first(cause._replace(finding=root, incident=incident), [number])
                 return
 
-    def recent(self) -> str:
+    def describe_unlinked(self) -> str:
         """Returns a line on the main incident that no finding describes. What people did on purpose is left
         out, unless it got a node fenced."""
         routine = Trigger.COMMAND, Trigger.POLICY, Trigger.SHUT_DOWN
@@ -531,9 +534,9 @@ class _IncidentLinker:
         if any(incident.fenced for incident in self.history.incidents) or not any(
             # The history may lack a fencing that the facts show: a fenced node does not log its own fencing,
             # and an older fencing is not in the logs that were read.
-            sign[0] < _FENCING_SIGNS
+            rank < FENCING_SIGN_COUNT
             for member in self.snapshots.members
-            for sign in _incident_signs(member)
+            for rank, _, _ in incident_signs(member)
         ):
             return (
                 self._sentence(main_incident(self.history._replace(incidents=undescribed)))
@@ -543,7 +546,7 @@ class _IncidentLinker:
         return describe_recent_incident(self.snapshots.members)
 
 
-def _went_down(incident: Incident) -> bool:
+def nodes_went_down(incident: Incident) -> bool:
     """Returns whether the nodes of an incident are known to have stopped, and not just to be out of reach."""
     return incident.trigger not in (Trigger.CUT_OFF, Trigger.UNKNOWN)
 
@@ -552,13 +555,10 @@ def _sending_nodes(members: Sequence[Member]) -> frozenset[str]:
     """Returns the nodes outside the ring from whose corosync packets arrive."""
     paths = (member.facts.get(PacketPaths) for member in members)
     trails = (trail for fact in paths if isinstance(fact, PacketPaths) for trail in fact.trails)
-    # `astray` has the packets that the peer sends to a port or address that this node does not use.
-    return _hosts(
+    return comparable_names(
         [trail.name for trail in trails if not trail.member and (trail.arrived or trail.astray)]
     )
 
-
-# Signs of older incidents, for which a diagnosis does not read the logs.
 
 INCIDENT_SIGNS = {
     "fenced": "{target} was fenced",
@@ -568,19 +568,21 @@ INCIDENT_SIGNS = {
     "failed": "'{resource}' failed on {where}",
 }
 """The kinds of log events that show an incident, with their descriptions; the most severe first."""
-_FENCING_SIGNS = 2
+FENCING_SIGN_COUNT = 2
 """How many entries at the start of INCIDENT_SIGNS say that a node was fenced."""
 
 
 def describe_recent_incident(members: Sequence[Member]) -> str:
     """Returns a line with the most severe sign of an incident and its age, or an empty string. It names no
     cause."""
-    worst = min((sign for member in members for sign in _incident_signs(member)), default=None)
-    # `worst` is (rank, age, description).
-    return f"{worst[2]} {ago(worst[1])}" if worst else ""
+    worst = min((sign for member in members for sign in incident_signs(member)), default=None)
+    if worst is None:
+        return ""
+    _, age, description = worst
+    return f"{description} {ago(age)}"
 
 
-def _incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
+def incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
     """Yields the rank, the age in seconds and the description of each recent sign of an incident on a
     node."""
     log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
@@ -592,16 +594,15 @@ def _incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
         if event.kind in INCIDENT_SIGNS
     ]
     # A fenced node does not log its own fencing, but gets the fencing history from the other nodes.
-    for fence_event in fencing.events if isinstance(fencing, FenceHistory) else ():
-        if fence_event.took_down:
-            events.append(("fenced", fence_event.time or 0, {"target": fence_event.target}))
+    if isinstance(fencing, FenceHistory):
+        for fence_event in fencing.events:
+            if fence_event.took_down:
+                events.append(("fenced", fence_event.time or 0, {"target": fence_event.target}))
     for kind, event_time, values in events:
         if event_time > log.now - LOOKBACK_SECONDS:
             words = INCIDENT_SIGNS[kind].format_map(defaultdict(str, values, node=member.name))
             yield list(INCIDENT_SIGNS).index(kind), log.now - event_time, words
 
-
-# The running transition.
 
 SCHEDULER_TIMEOUT = 3.0
 MAX_CLAUSES = 3
@@ -636,11 +637,10 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     # The quorate partition acts for the cluster, and its DC knows best.
     states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
     member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     busy = state.at_work or any(resource.is_in_transition for resource in state.resources)
     incident = account.incident
     if incident and account.history and not busy:
-        is_new = _seconds_since(incident.end, account.history, snapshots) < JUST_NOW
+        is_new = seconds_since(incident.end, account.history, snapshots) < JUST_NOW_SECONDS
         incident = incident if is_new and not snapshots.pasted else None
     nodes = _node_clauses(member, state, incident)
     if not (busy or nodes):
@@ -648,7 +648,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     moves = tuple(_running_actions(member, state, snapshots)) if state.dc else ()
     # The logs are read after the state, and may already show the fencing.
     fenced = {*incident.fenced} & {*incident.absent} if incident else set()
-    waiting = state.fencing and any(
+    awaits_fencing = state.fencing and any(
         node.unclean and node.name not in fenced for node in state.nodes
     )
     clauses = [
@@ -660,9 +660,9 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
         )
         for phrase, names in nodes.items()
     ]
-    resources = list(_move_clauses(moves, after_loss=bool(nodes), waiting=waiting))
+    resources = list(_action_clauses(moves, after_loss=bool(nodes), awaits_fencing=awaits_fencing))
     if incident and nodes and not resources:
-        resources = list(_moved_clauses(incident, state))
+        resources = list(_result_clauses(incident, state))
     lost = tuple(name for names in nodes.values() for name in names)
     headline = "; ".join((*clauses, *resources[:MAX_CLAUSES]))
     # Until corosync has dropped a silent node, the logs look like an incident in which no node was lost.
@@ -676,38 +676,41 @@ def _node_clauses(
     member: Member, state: ClusterState, incident: Incident | None
 ) -> dict[str, list[str]]:
     """Returns the nodes that the cluster is losing or has just lost, by the phrase for their state."""
-    phrases = dict.fromkeys(_silent_members(member), "has stopped answering")
+    phrases = dict.fromkeys(silent_members(member), "has stopped answering")
     # A node that is itself the lost one cannot tell what the cluster does.
     if (
         incident
         and state.quorate
         and state.dc
-        and not _hosts([member.name]) & _hosts(incident.absent)
+        and not comparable_names([member.name]) & comparable_names(incident.absent)
     ):
         for name in incident.absent:
             orderly = incident.trigger is Trigger.SHUT_DOWN
             phrases[name] = "was stopped" if orderly else "was lost"
             # If no node is known to be at fault, it may be this one that is cut off.
-            if incident.node is None and not _went_down(incident):
+            if incident.node is None and not nodes_went_down(incident):
                 phrases[name] = "is out of reach"
             if name in incident.fenced:
                 by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
                 phrases[name] = "was fenced" if by_order else "was lost and fenced"
-    for node in state.nodes if state.dc and state.quorate else ():
-        if node.unclean and not (incident and node.name in {*incident.fenced} & {*incident.absent}):
-            is_member = node.online and not phrases.get(node.name)
-            phrases[node.name] = (
-                "is about to be fenced" if is_member else "was lost and is not fenced yet"
-            )
-        elif node.online and node.leaving:
-            phrases[node.name] = "is shutting down"
+    if state.dc and state.quorate:
+        for node in state.nodes:
+            if node.unclean and not (
+                incident and node.name in {*incident.fenced} & {*incident.absent}
+            ):
+                is_member = node.online and not phrases.get(node.name)
+                phrases[node.name] = (
+                    "is about to be fenced" if is_member else "was lost and is not fenced yet"
+                )
+            elif node.online and node.leaving:
+                phrases[node.name] = "is shutting down"
     by_phrase: dict[str, list[str]] = {}
     for name, phrase in phrases.items():
         by_phrase.setdefault(phrase, []).append(name)
     return by_phrase
 
 
-def _silent_members(member: Member) -> list[str]:
+def silent_members(member: Member) -> list[str]:
     """Returns the nodes to which all links are down, but which corosync has not yet dropped."""
     running, knet = member.facts.get(RunningMap), member.facts.get(KnetLinks)
     if not (isinstance(running, RunningMap) and isinstance(knet, KnetLinks)):
@@ -732,7 +735,7 @@ def _running_actions(
     }
     file = member.facts.get(PacemakerFile)
     if isinstance(file, PacemakerFile) and has_status(file):
-        # If hadoctor runs on a member (`local_member`), the local scheduler is used instead.
+        # If hadoctor runs on a member, the local scheduler is used instead.
         routes = {result.name: result.route for result in snapshots.node_results}
         try:
             route = None if snapshots.local_member else routes.get(member.name)
@@ -753,11 +756,10 @@ def _running_actions(
             yield ClusterAction(task, name, node, origin)
 
 
-def _move_clauses(
-    moves: Sequence[ClusterAction], *, after_loss: bool, waiting: bool
+def _action_clauses(
+    moves: Sequence[ClusterAction], *, after_loss: bool, awaits_fencing: bool
 ) -> Iterator[str]:
-    """Yields a clause for the resources of each action and node. `waiting` says that the actions wait for
-    fencing."""
+    """Yields a clause for the resources of each action and node."""
     groups: dict[tuple[str, str], list[str]] = {}
     for task, resource, node, _ in moves:
         # What ran on a fenced node counts as stopped, so the scheduler speaks of a start.
@@ -766,14 +768,14 @@ def _move_clauses(
         )
     for task, node in sorted(groups, key=lambda key: list(_TASK_PHRASES).index(key[0])):
         names = groups[task, node]
-        if not waiting:
+        if not awaits_fencing:
             yield f"{quoted(names)} {'are' if names[1:] else 'is'} {_TASK_PHRASES[task]} {node}"
         elif task in ("move", "promote"):
             action = "move to" if task == "move" else "be promoted on"
             yield f"{quoted(names)} will {action} {node} after the fencing"
 
 
-def _moved_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
+def _result_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
     """Yields a clause for the resources that are down, and one for those of an incident that now run on each
     other node. Only a resource with an outage on a lost node is known to have moved."""
     down = (name for name, resource in stopped_resources(state).items() if resource.should_run)

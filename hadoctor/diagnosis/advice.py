@@ -1,8 +1,4 @@
-"""Adjusts the advice for a symptom to the nodes that were examined, and adds its probable cause.
-
-A `Cause` has a root `finding` and the findings that follow from it (`consequences`). For each, `on` names the
-nodes with the defect, and `affects` the other nodes that suffer from it. `guided(text)` makes a fix that is
-only advice for the user."""
+"""Adjusts the advice for a symptom to the nodes that were examined, and adds its probable cause."""
 
 from __future__ import annotations
 
@@ -50,7 +46,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     cause = Cause(_for_all_nodes(cause.finding), tuple(map(_for_all_nodes, cause.consequences)))
     root, condition = cause.finding, _observed_conditions(cause.finding)
     examined = {member.name for member in snapshots.members}
-    # All the missing nodes were reached over ssh (`node_results`) and examined.
+    # All the missing nodes were reached over ssh and examined.
     if (
         condition is Condition.NODE_ABSENT
         and snapshots.node_results
@@ -60,14 +56,12 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         root = _with_peers_examined(root)
     # The next steps ask for the log of a node. If that node is up but ssh does not reach it, the user is
     # sent to its console instead.
-    # The data `Alive` means that the missing hosts are known to be up.
     no_ssh = root.on and {host.name for host in snapshots.unreachable}.issuperset(root.on)
     known_alive = isinstance(root.finding.data, Alive)
     up_without_ssh = no_ssh and (
         known_alive or all(_answers_ping(name, snapshots) for name in root.on)
     )
-    # If the finding only knows that a vote is missing, its `about` is empty: it names no node whose log
-    # could be read.
+    # A finding that only knows that a vote is missing names no node whose log could be read.
     if (
         condition in NEXT_STEPS
         and not (up_without_ssh or has_own_step)
@@ -89,24 +83,22 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
 
 
 def _for_all_nodes(reported: Reported) -> Reported:
-    """Returns the finding without the advice to examine the other nodes, which has just been tried.
-    `fix.with_all_nodes` is the advice to give instead."""
+    """Returns the finding without the advice to examine the other nodes, which has just been tried."""
     fix = reported.finding.fix
     return _with_fix(reported, fix.with_all_nodes) if fix and fix.with_all_nodes else reported
 
 
 def _without_guess(consequence: Reported) -> Reported:
-    """Returns a consequence without the cause that its rule has only guessed, by ruling out others
-    (`by_exclusion`). The real cause is now known."""
+    """Returns a consequence without the cause that its rule has only guessed, by ruling out others.
+    The real cause is now known."""
     if not consequence.finding.by_exclusion:
         return consequence
     return consequence._replace(finding=consequence.finding._replace(why="", guess=""))
 
 
 def _without_packet_paths(cause: Cause) -> Cause:
-    """Returns the cause without the consequences that only say where packets get lost, which have a `Trail`
-    as their data. Those add nothing if the root finding says what drops the packets, and not merely that a
-    link is down."""
+    """Returns the cause without the consequences that only say where packets get lost. Those add nothing
+    if the root finding says what drops the packets, and not merely that a link is down."""
     if causal_role(cause.finding).shows & Condition.LINK_DOWN:
         return cause
     kept = (
@@ -120,11 +112,13 @@ def _without_packet_paths(cause: Cause) -> Cause:
 def _with_probe_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with the suggestion to run `--probe`, if measuring the network could help."""
     root, pings = cause.finding, snapshots.members[0].facts.get(Pings)
-    # `NOT_GIVEN` means that the pings were not requested.
-    unmeasured = isinstance(pings, Unknown) and pings.kind is Missing.NOT_GIVEN
+    was_not_requested = isinstance(pings, Unknown) and pings.kind is Missing.NOT_GIVEN
     fix = root.finding.fix
     if not (
-        snapshots.live and unmeasured and fix and causal_role(root).shows & MEASURABLE_SYMPTOMS
+        snapshots.live
+        and was_not_requested
+        and fix
+        and causal_role(root).shows & MEASURABLE_SYMPTOMS
     ):
         return cause
     if isinstance(root.finding.data, Trail):
@@ -149,7 +143,7 @@ def _with_fix(reported: Reported, title: str) -> Reported:
 def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     """Returns the finding about missing nodes with the advice to check their hardware, if they answer
     neither ssh nor pings. Their logs cannot be read in that case."""
-    unreachable, origin = snapshots.unreachable, snapshots.local_member
+    unreachable, local_node = snapshots.unreachable, snapshots.local_member
     unanswering = [
         host
         for host in unreachable
@@ -166,10 +160,12 @@ def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     )
     # Only the node that ran ssh was examined, and no other node answers, so its own connection may be at
     # fault.
-    if [member.name for member in snapshots.members] == [origin] and len(unanswering) == len(
+    if [member.name for member in snapshots.members] == [local_node] and len(unanswering) == len(
         unreachable
     ):
-        local_advice = f"check the cables and switch ports of {origin}, which reaches no other node"
+        local_advice = (
+            f"check the cables and switch ports of {local_node}, which reaches no other node"
+        )
         title = (
             f"{local_advice}; then {title}"
             if len(unanswering) > 1
@@ -177,7 +173,7 @@ def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
         )
         if len(unanswering) > 1:
             # One broken cable is likelier than several dead nodes.
-            reported = reported._replace(on=(origin,), affects=reported.on)
+            reported = reported._replace(on=(local_node,), affects=reported.on)
     why = "ssh gets no answer either, so a host is down or cut off"
     finding = reported.finding._replace(notes=notes, why=why)
     return _with_fix(reported._replace(finding=finding), title)
@@ -211,8 +207,7 @@ def _with_console_advice(reported: Reported, snapshots: Snapshots) -> Reported:
 
 
 def _answers_ping(name: str, snapshots: Snapshots) -> bool:
-    """Returns whether a node's address has answered a ping or ARP (`macs`), so that it is neither off nor
-    unplugged."""
+    """Returns whether a node's address has answered a ping or ARP, so it is neither off nor unplugged."""
     measured = (member.facts.get(Pings) for member in snapshots.members)
     paths = (ping for fact in measured if isinstance(fact, Pings) for ping in fact.pings)
     return any(path.node == name and (path.answered or path.macs) for path in paths)
@@ -232,7 +227,9 @@ def with_quorum_wait_first(cause: Cause) -> list[Cause]:
             or any(hint.kind is HintKind.ORIGIN for hint in cause.leads)
         )
     )
-    for wait in cause.consequences if stopped_on_purpose else ():
+    if not stopped_on_purpose:
+        return [cause]
+    for wait in cause.consequences:
         if isinstance(wait.finding.data, WaitsForAll):
             stopped = [
                 reported
@@ -262,9 +259,6 @@ def with_likely_cause(cause: Cause, snapshots: Snapshots) -> Cause:
     message = f"{root.finding.message}; the evidence suggests that {root.finding.guess}"
     return cause._replace(finding=root._replace(finding=root.finding._replace(message=message)))
 
-
-# A network defect may also keep ssh from reaching a node. The report then says so, to keep the user from
-# searching for a second defect on that node.
 
 _SSH_NETWORK_FAILURES = (
     ConnectionFailure.OFF,
@@ -296,10 +290,9 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
                 _explains_ssh_failure(reported, host, snapshots.local_member)
                 for reported in cause.findings
             ):
-                # The first two failures are OFF and HANGS.
                 why = (
                     "ssh does not get through"
-                    if host.kind in _SSH_NETWORK_FAILURES[:2]
+                    if host.kind in (ConnectionFailure.OFF, ConnectionFailure.HANGS)
                     else host.why
                 )
                 hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
@@ -309,8 +302,8 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
     return snapshots._replace(unreachable=tuple(map(with_hint, snapshots.unreachable)))
 
 
-def _explains_ssh_failure(reported: Reported, target: Unreachable, origin: str) -> bool:
-    """Returns whether a finding explains why ssh from the node `origin` did not reach `target`."""
+def _explains_ssh_failure(reported: Reported, target: Unreachable, local_node: str) -> bool:
+    """Returns whether a finding explains why ssh from the node `local_node` did not reach `target`."""
     about = reported.finding.about
     kinds = {component.kind for component in about}
     if isinstance(reported.finding.data, Alive):
@@ -331,7 +324,7 @@ def _explains_ssh_failure(reported: Reported, target: Unreachable, origin: str) 
     # A defect of a whole link on the node that runs ssh.
     return (
         target.kind in _SSH_NETWORK_FAILURES
-        and reported.on == (origin,)
+        and reported.on == (local_node,)
         and kinds == {ThingKind.LINK}
         and reported.severity is Severity.ERROR
         and layer_of(reported) == "network"

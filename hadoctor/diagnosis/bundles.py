@@ -129,8 +129,6 @@ def _origin_of(capture: NodeCapture, *, used: bool = False) -> BundleOrigin:
     )
 
 
-# Reading the bundles, and choosing the data to use for each node.
-
 Key = TypeVar("Key")
 NO_BUNDLE = (
     "not a support bundle (crm report, crm_report, pcs cluster report, sos report, supportconfig)"
@@ -231,10 +229,6 @@ def _fill_gaps(sources: Sequence[Mapping[Key, Any]]) -> dict[Key, Any]:
         merged.update({key: source[key] for key in source if merged.get(key) is NOT_COLLECTED})
     return merged
 
-
-# The facts of a node in a bundle. Many probes treat a file that they cannot read as nonexistent, which
-# would be wrong for a file that was not collected. So a probe runs only if it declares `in_bundle`, and the
-# facts of all other probes are unknown.
 
 _NEEDS_TWO_READINGS = "needs two readings of a counter, but a bundle has only one"
 
@@ -337,8 +331,8 @@ def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeS
         list(_files_with_mtime(node)),
         node.zone,
     )
-    # `sort` is the kind of a change, and the name of a CIB change is its version. The logged changes that the
-    # probe has already found are left out, by comparing admin_epoch and epoch.
+    # The name of a CIB change is its version. The logged changes that the probe has already found are left
+    # out, by comparing admin_epoch and epoch.
     stored = {change.name for change in fact.changes if change.sort is NodeChangeKind.CIB}
     from_log = (
         change
@@ -352,7 +346,9 @@ def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeS
 def _files_with_mtime(node: CollectedNode) -> Iterator[str]:
     """Yields the files in /etc that have kept their modification time. Only sos preserves it; other tools
     give files the time of the copy."""
-    for path, file in node.files.files.items() if node.tool == "sos report" else ():
+    if node.tool != "sos report":
+        return
+    for path, file in node.files.files.items():
         if path.startswith("etc/") and file.stat and file.stat.modified < node.collected_at - 1:
             yield f"/{path}"
 
@@ -361,8 +357,7 @@ def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
     """Yields the changes of the CIB that Pacemaker's own log records. Bundles contain few earlier versions
     of the CIB itself."""
     wanted = map(message_kinds().__getitem__, ("cib-difference", "cib-written"))
-    # A `wording` is one form of a message, and its `clue` is a text that all such lines contain. The 0 asks
-    # for no lines of context before a match.
+    # The 0 asks for no lines of context before a match.
     search_texts = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
     cib_events = (
         event

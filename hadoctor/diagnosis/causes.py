@@ -1,10 +1,5 @@
 """Arranges the findings of all nodes as root causes with their consequences.
 
-A finding `shows` the conditions of which it is a symptom, and `causes` others; see `graph.CausalRole`. A
-"comparison" is a finding of a rule that compares several nodes. A finding is `on` the nodes that report it,
-and its `named_nodes` are those that it is about. `blocks` is set if the defect makes the real program fail,
-for example at its start. `roster.examined` names the nodes that were examined.
-
 Each cause names the nodes that have the defect, and the nodes that it affects."""
 
 from __future__ import annotations
@@ -47,20 +42,20 @@ def group_by_cause(
     """Returns the root causes, the likeliest first, and the findings of severity info.
 
     A finding that several nodes report appears once."""
-    placed = locate_findings(findings, roster)
-    tree = CauseTree(placed)
+    located = locate_findings(findings, roster)
+    tree = CauseTree(located)
     consequences_by_root: dict[Hashable, list[LocatedFinding]] = {}
     for parent in sorted(
         # The consequences are listed with the most severe first, and comparisons before the findings of
         # single nodes.
         tree.parents,
-        key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares_nodes),
+        key=lambda n: (-located[n].reported.severity, not located[n].role.compares_nodes),
     ):
-        consequences_by_root.setdefault(placed[tree.root(parent)].key, []).append(placed[parent])
+        consequences_by_root.setdefault(located[tree.root(parent)].key, []).append(located[parent])
     scored = []
     for root in _merge_across_nodes(
         finding
-        for n, finding in enumerate(placed)
+        for n, finding in enumerate(located)
         if finding.is_warning_or_error and n not in tree.parents
     ):
         consequences = consequences_by_root.pop(root.key, [])
@@ -68,7 +63,7 @@ def group_by_cause(
         scored.append(
             (cause_sort_key(cause, _indirectness(root, consequences, cause, roster)), root, cause)
         )
-    infos = _merge_across_nodes(finding for finding in placed if not finding.is_warning_or_error)
+    infos = _merge_across_nodes(finding for finding in located if not finding.is_warning_or_error)
     ranked = [(root, cause) for _, root, cause in sorted(scored, key=lambda entry: entry[0])]
     return (
         defects_first(ranked, roster.examined),
@@ -79,8 +74,8 @@ def group_by_cause(
 def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     """Returns the nodes that have the defect, which need not be the nodes that report it."""
     data = finding.reported.finding.data
-    # A failed resource names the nodes where it failed. A traced packet path (`Trail`) says whether the
-    # other node is at fault.
+    # A failed resource names the nodes where it failed. A traced packet path says whether the other node is
+    # at fault.
     on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
     elsewhere = (
         finding.named_nodes
@@ -150,11 +145,6 @@ def _build_cause(root: LocatedFinding, consequences: list[LocatedFinding], roste
     )
 
 
-# Which finding explains which. A finding can explain another one if it causes a condition that the other
-# one shows, or shows a condition that leads to it. On one node, both must also be about the same link,
-# resource or file. A defect on another node must be on the network path that the symptom is about.
-
-
 class CauseTree:
     """A forest in which the parent of each finding is the finding that explains it best.
 
@@ -183,15 +173,17 @@ class CauseTree:
                 kind = finding.reported.code, finding.reported.severity, finding.role, blocks
                 self._by_kind.setdefault(kind, []).append(number)
         blockers = [n for n in order if _prevents_fencing(findings[n])]
-        self._blockers = {
+        self._fencing_blockers = {
             number: own
-            for number in (order if blockers else ())
-            if (own := [n for n in blockers if _waits_for(findings[number], findings[n])])
+            for number in order
+            if (own := [n for n in blockers if _waits_for_fencing(findings[number], findings[n])])
         }
         """For each finding that waits for a fencing: the findings that say why it cannot work."""
         for number in order:
             # Skip a candidate that this finding itself explains, as that would make a cycle.
-            candidates = chain(self._blockers.get(number, ()), self._candidates(findings[number]))
+            candidates = chain(
+                self._fencing_blockers.get(number, ()), self._candidates(findings[number])
+            )
             best = next((n for n in candidates if self.root(n) != number), -1)
             if best >= 0:
                 self.parents[number] = best
@@ -204,8 +196,8 @@ class CauseTree:
 
     def _candidates(self, symptom: LocatedFinding) -> Iterator[int]:
         """Yields the positions of the findings that can explain `symptom`, the best one first."""
-        # For a comparison of nodes, the findings that show the defect on the blamed nodes
-        # (`supporting_findings`) come first, and among them those that keep a daemon from starting.
+        # For a comparison of nodes, the findings that show the defect on the blamed nodes come first, and
+        # among them those that keep a daemon from starting.
         clues = (
             clue
             for clue in symptom.supporting_findings
@@ -214,13 +206,14 @@ class CauseTree:
         yield from sorted(clues, key=lambda n: self.findings[n].reported.finding.blocks is None)
         possible = self._possible_causes(symptom, symptom.role.shows)
         # The owner of an address notices that a second host uses it, but that host is at fault.
-        for component in symptom.reported.finding.about if is_measured(symptom.reported) else ():
-            if component.kind is ThingKind.ADDRESS:
-                yield from (
-                    n
-                    for n, cause in possible.items()
-                    if component in (cause.reported.finding.data, *cause.reported.finding.about)
-                )
+        if is_measured(symptom.reported):
+            for component in symptom.reported.finding.about:
+                if component.kind is ThingKind.ADDRESS:
+                    yield from (
+                        n
+                        for n, cause in possible.items()
+                        if component in (cause.reported.finding.data, *cause.reported.finding.about)
+                    )
         peer_conditions = symptom.role.shows & PEER_SYMPTOMS
         # Then come the causes on the same node, except for a comparison that shows trouble between nodes.
         # Then those on any node that reports the same cluster-wide symptom, and last those on the network
@@ -248,9 +241,9 @@ class CauseTree:
         return {number: self.findings[number] for numbers in kinds for number in numbers}
 
     def _local_causes(
-        self, symptom: LocatedFinding, possible: dict[int, LocatedFinding], on: frozenset[str]
+        self, symptom: LocatedFinding, possible: dict[int, LocatedFinding], nodes: frozenset[str]
     ) -> list[int]:
-        """Returns the positions of the `possible` causes that are on the nodes `on` and are about the same
+        """Returns the positions of the `possible` causes that are on `nodes` and are about the same
         things as `symptom`, the best one first."""
         # Leave out the causes that are about other resources. `related` below would do that too, but much
         # more slowly if a thousand resources are down.
@@ -259,7 +252,7 @@ class CauseTree:
             n: cause
             for n, cause in possible.items()
             if not (resources and resources_of[n] and resources.isdisjoint(resources_of[n]))
-            and cause.on & on
+            and cause.on & nodes
         }
         if symptom.role.shows & PEER_SYMPTOMS:
             # A comparison explains trouble between nodes only if it concerns the network paths of that
@@ -286,10 +279,10 @@ class CauseTree:
                 )
             if related(cause_about, about):
                 fitting.append(number)
-        fitting += self._file_rejections(symptom, on)
+        fitting += self._file_rejections(symptom, nodes)
         return sorted(fitting, key=lambda n: self._sort_key(n, symptom))
 
-    def _file_rejections(self, symptom: LocatedFinding, on: frozenset[str]) -> Iterator[int]:
+    def _file_rejections(self, symptom: LocatedFinding, nodes: frozenset[str]) -> Iterator[int]:
         """Yields the positions of the findings that make the daemon of `symptom` reject a file that it
         needs."""
         files = tuple(
@@ -297,13 +290,17 @@ class CauseTree:
             for component in symptom.reported.finding.about
             if component.kind is ThingKind.FILE
         )
-        for numbers in self._by_kind.values() if files else ():
+        if not files:
+            return
+        for numbers in self._by_kind.values():
             # All findings of a kind have the same code and severity, so the first one stands for them.
             sample = self.findings[numbers[0]].reported
             blocking = sample.finding.blocks and sample.severity >= symptom.reported.severity
-            for number in numbers if blocking and sample.code != symptom.reported.code else ():
+            if not blocking or sample.code == symptom.reported.code:
+                continue
+            for number in numbers:
                 cause = self.findings[number]
-                if cause.on & on and cause.reported.finding.at.source.name.endswith(files):
+                if cause.on & nodes and cause.reported.finding.at.source.name.endswith(files):
                     yield number
 
     def _sort_key(self, number: int, symptom: LocatedFinding) -> tuple[object, ...]:
@@ -314,7 +311,7 @@ class CauseTree:
             # A constraint on the same resource is a better explanation than a lost node.
             not any(component.kind is ThingKind.RESOURCE for component in common),
             # Resources do not wait for a lost node, but for its fencing.
-            number not in self._blockers,
+            number not in self._fencing_blockers,
             # Prefer a cause whose root is less severe than the symptom. An error is listed anyway, but a
             # warning would look unimportant without its effects.
             self.findings[self.root(number)].reported.severity >= symptom.reported.severity,
@@ -339,7 +336,7 @@ def _prevents_fencing(finding: LocatedFinding) -> bool:
     )
 
 
-def _waits_for(symptom: LocatedFinding, blocker: LocatedFinding) -> bool:
+def _waits_for_fencing(symptom: LocatedFinding, blocker: LocatedFinding) -> bool:
     """Returns whether `symptom` waits for a fencing that `blocker` prevents."""
     waiting = Condition.NODE_UNCLEAN | Condition.FENCING_PENDING | Condition.RESOURCE_STOPPED
     return bool(
@@ -383,23 +380,18 @@ def _can_explain(cause: LocatedFinding, symptom: LocatedFinding, shown: Conditio
     return bool(effects & shown) or is_selected(symptom_report, cause.role.explains)
 
 
-# A symptom that nothing explains gives the user nothing to act on, however severe it is. So defects that
-# probably contribute to it are ranked before it, without the claim that they explain it.
-
 _PATH_CONDITIONS = (
     Condition.CUT_OFF | Condition.NODE_ABSENT | Condition.LINK_DOWN | Condition.PACKETS_LOST
 )
 _RankedCause = tuple[LocatedFinding, Cause]
 
 
-def defects_first(ranked: Sequence[_RankedCause], examined: Sequence[str]) -> list[Cause]:
-    """Returns the causes in order, with contributing defects moved before the first unexplained symptom.
-
-    `examined` names the nodes whose facts are known."""
+def defects_first(ranked: Sequence[_RankedCause], examined_nodes: Sequence[str]) -> list[Cause]:
+    """Returns the causes in order, with contributing defects moved before the first unexplained symptom."""
 
     def move_before(at: int, entries: Sequence[_RankedCause]) -> list[_RankedCause]:
         later = sorted(
-            entries[at:], key=lambda entry: not _contributes_to(entry, entries[at], examined)
+            entries[at:], key=lambda entry: not _contributes_to(entry, entries[at], examined_nodes)
         )
         return [*entries[:at], *later]
 
@@ -422,7 +414,7 @@ _SEPARATING = (
 
 def _measured_first(ranked: Sequence[_RankedCause]) -> list[_RankedCause]:
     """Returns the causes with each guess moved below the measured defects that can separate the same nodes. A
-    guess is a finding with `by_exclusion`: its cause is only what remains after others were ruled out."""
+    guess is a finding whose cause is only what remains after others were ruled out."""
     ordered = list(ranked)
     for guess in (entry for entry in ranked if entry[0].reported.finding.by_exclusion):
         at = next(n for n, entry in enumerate(ordered) if entry is guess)
@@ -437,14 +429,14 @@ def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
         is_measured(reported) and role.causes & _SEPARATING
     )
     nodes = guess.on.union(guess.named_nodes, *(guess.paths.pairs if guess.paths else ()))
-    links = _link_names(measured)
+    links = link_names(measured)
     return bool(
         separates
         and not reported.finding.by_exclusion
         and when_of(reported) in (When.NOW, When.NOW_WITHOUT_OUTAGE)
         and measured.on & nodes
         and (not measured.named_nodes or not guess.named_nodes or measured.named_nodes <= nodes)
-        and (not links or links >= _link_names(guess))
+        and (not links or links >= link_names(guess))
     )
 
 
@@ -465,7 +457,7 @@ def _is_bad_path(root: LocatedFinding) -> bool:
 
 
 def _contributes_to(
-    candidate: _RankedCause, symptom: _RankedCause, examined: Sequence[str]
+    candidate: _RankedCause, symptom: _RankedCause, examined_nodes: Sequence[str]
 ) -> bool:
     """Returns whether `candidate` probably contributes to the unexplained `symptom`."""
     (root, cause), (symptom_root, symptom_cause) = candidate, symptom
@@ -491,7 +483,7 @@ def _contributes_to(
             and is_current_problem(cause.findings)
         )
     if not symptom_root.role.is_peer_symptom:
-        return _is_only_on_failing_nodes(root, symptom_cause, symptom_root, examined)
+        return _is_only_on_failing_nodes(root, symptom_cause, symptom_root, examined_nodes)
     rule = rule_of(root.reported.code)
     may_cut = (
         rule and rule.may_cause & Condition.CUT_OFF and root.role.effects & symptom_root.role.shows
@@ -514,24 +506,22 @@ def _has_equally_severe_effect(candidate: _RankedCause, symptom: LocatedFinding)
 
 
 def _is_only_on_failing_nodes(
-    root: LocatedFinding, symptom_cause: Cause, symptom: LocatedFinding, examined: Sequence[str]
+    root: LocatedFinding,
+    symptom_cause: Cause,
+    symptom: LocatedFinding,
+    examined_nodes: Sequence[str],
 ) -> bool:
     """Returns whether only the failing nodes have the error `root`, and it alone would cause the same
     symptoms. Starting their daemons would not help in that case."""
     shown = reduce(or_, (causal_role(reported).shows for reported in symptom_cause.findings))
     return (
         # The error is only on nodes with the symptom, and at least one examined node lacks the symptom.
-        root.on <= symptom.on < frozenset(examined)
+        root.on <= symptom.on < frozenset(examined_nodes)
         and root.reported.severity >= symptom.reported.severity
         and bool(root.role.certain_effects & shown)
         and not (root.role.shows or may_be_deliberate(root.reported))
     )
 
-
-# Whether a defect is on the network path that a symptom is about. A symptom such as a missing node concerns
-# the paths from the reporting node to the nodes that it names. It is explained only if each of these paths
-# is cut on each of its links. So a firewall on n2 that blocks n1 explains the failed link between the two,
-# but not why n3 is missing.
 
 NodePath = frozenset[str]
 
@@ -573,9 +563,9 @@ def _causes_cutting(
 ) -> list[int]:
     """Returns the positions of the causes that cut `path`, if together they cover all links of the
     symptom."""
-    symptom_links = _link_names(symptom)
+    symptom_links = link_names(symptom)
     cut_links = {
-        n: _link_names(cause) or symptom_links
+        n: link_names(cause) or symptom_links
         for n, cause in causes.items()
         if _cuts_path(cause, symptom, path)
     }
@@ -606,7 +596,7 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
     return cause.on <= path and path - cause.on <= cause.named_nodes
 
 
-def _link_names(finding: LocatedFinding) -> set[str]:
+def link_names(finding: LocatedFinding) -> set[str]:
     return {
         component.name
         for component in finding.reported.finding.about

@@ -1,8 +1,4 @@
-"""Adds hints to each current problem: what changed before it, who set it on purpose, and how its node
-differs from the healthy ones or from its own saved facts.
-
-The hints of a cause are stored in `Cause.leads`. An `Intent` is a state that a person may have set on
-purpose, such as standby, and its `Origin` says who set it and when."""
+"""Adds hints to each current problem on what changed just before it, or on who set it on purpose."""
 
 from __future__ import annotations
 
@@ -48,17 +44,16 @@ from hadoctor.util.secrets import Masks
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
     """Returns the causes with hints on what changed just before each current problem began, or who set it
     on purpose."""
-    causes = [_with_origins(cause, snapshots) for cause in causes] if snapshots.live else causes
-    # The number of causes up to and including the last one that is a current problem.
-    count = count_urgent([cause.findings for cause in causes])
-    if not count:
+    causes = [with_origins(cause, snapshots) for cause in causes] if snapshots.live else causes
+    urgent_count = count_urgent([cause.findings for cause in causes])
+    if not urgent_count:
         return causes
     from hadoctor.diagnosis.suspects import SuspectFinder
 
     suspects = SuspectFinder(snapshots)
     first, *later_causes = (
         cause._replace(leads=(*suspects.hints_for(cause), *cause.leads))
-        if number < count and not is_deliberate(cause)
+        if number < urgent_count and not is_deliberate(cause)
         else cause
         for number, cause in enumerate(causes)
     )
@@ -75,7 +70,7 @@ def is_deliberate(cause: Cause) -> bool:
     )
 
 
-def _with_origins(cause: Cause, snapshots: Snapshots) -> Cause:
+def with_origins(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with hints on who set it and when, if it may be deliberate."""
     if not any(reported.finding.intents for reported in cause.findings):
         return cause
@@ -95,7 +90,6 @@ def _has_failed(reported: Reported, cause: Cause, snapshots: Snapshots) -> bool:
         return False
     if cause.incident and cause.incident.trigger is Trigger.DAEMON_DIED:
         return True
-    # `failed_exit.last` is when corosync last exited with an error.
     return any(
         isinstance(log := member.facts.get(Log), Log)
         and isinstance(changes := member.facts.get(Changes), Changes)
@@ -123,14 +117,11 @@ def _unread_source_hints(snapshots: Snapshots) -> Iterator[Hint]:
         yield Hint(HintKind.CHANGE, f"not checked{where}: {text}")
 
 
-# Who set a state that may be deliberate, and when: maintenance, standby, bans and orderly stops.
-
-
 def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
     """Yields a hint on the origin of each state in the finding that may be deliberate. There is none for a
     daemon that was not stopped in an orderly way."""
     for intent in reported.finding.intents:
-        known = _known_origins(intent, snapshots)
+        known = known_origins(intent, snapshots)
         if intent in STOP_INTENTS.values():
             for name, origin, node_time in known:
                 if snapshots.is_local_only or name in reported.on:
@@ -142,7 +133,7 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
                         time=origin.time,
                     )
         elif known:
-            origin, node_time = _best_origin(known)
+            origin, node_time = best_origin(known)
             yield Hint(
                 HintKind.ORIGIN, _describe_setting(intent, origin, node_time), time=origin.time
             )
@@ -150,7 +141,7 @@ def origin_hints(reported: Reported, snapshots: Snapshots) -> Iterator[Hint]:
             yield Hint(HintKind.ORIGIN, f"{intent.state}; it is not known who set it or when")
 
 
-def _known_origins(intent: Intent, snapshots: Snapshots) -> list[tuple[str, Origin, float]]:
+def known_origins(intent: Intent, snapshots: Snapshots) -> list[tuple[str, Origin, float]]:
     """Returns each node that knows the origin of a state, with that origin and the node's current time."""
     return [
         (member.name, origin, changes.now)
@@ -160,7 +151,7 @@ def _known_origins(intent: Intent, snapshots: Snapshots) -> list[tuple[str, Orig
     ]
 
 
-def _best_origin(known: Sequence[tuple[str, Origin, float]]) -> tuple[Origin, float]:
+def best_origin(known: Sequence[tuple[str, Origin, float]]) -> tuple[Origin, float]:
     """Returns an origin that names the user, or else the oldest one, with the current time on its node. A
     node that joined later knows less than one that saw the change."""
     return min(known, key=lambda entry: (not entry[1].user, entry[1].time - entry[2]))[1:]
@@ -191,16 +182,13 @@ def _format_time(origin: Origin, node_time: float) -> str:
     return f"{clock} ({ago(node_time - origin.time)})"
 
 
-# The nodes that are out of service on purpose.
-
-
 def planned_states(causes: Sequence[Cause], snapshots: Snapshots) -> tuple[PlannedState, ...]:
     """Returns the nodes that are in maintenance, in standby, or were stopped in an orderly way."""
-    states = (*_set_aside_nodes(snapshots), *_stopped_nodes(causes, snapshots))
+    states = (*_nodes_in_standby_or_maintenance(snapshots), *_stopped_nodes(causes, snapshots))
     return tuple(sorted({(state.node, state.state): state for state in states}.values()))
 
 
-def _set_aside_nodes(snapshots: Snapshots) -> Iterator[PlannedState]:
+def _nodes_in_standby_or_maintenance(snapshots: Snapshots) -> Iterator[PlannedState]:
     for member in snapshots.members:
         cluster, pacemaker = member.facts.get(ClusterState), member.facts.get(Pacemaker)
         if isinstance(cluster, Unknown):
@@ -215,12 +203,12 @@ def _set_aside_nodes(snapshots: Snapshots) -> Iterator[PlannedState]:
                 known = [
                     entry
                     for key in _setting_keys(node.name, state, pacemaker)
-                    for entry in _known_origins(Intent(key, state), snapshots)
+                    for entry in known_origins(Intent(key, state), snapshots)
                 ]
                 if not known:
                     yield PlannedState(node.name, state)
                     continue
-                origin, now = _best_origin(known)
+                origin, now = best_origin(known)
                 yield PlannedState(node.name, state, origin.time, now - origin.time, origin.exact)
 
 
@@ -260,8 +248,6 @@ def _is_stopped(name: str, snapshots: Snapshots) -> bool:
     )
 
 
-# How a faulty node differs from its healthy peers.
-
 MAX_COMPARED_CAUSES = 20
 """The number of causes for which nodes are compared."""
 
@@ -289,8 +275,6 @@ def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
         for n, cause in enumerate(causes)
     ]
 
-
-# How nodes differ from facts that were saved while they were healthy: `diagnose --compare`.
 
 _SET_BY_PACEMAKER = ("last-lrm-refresh", "dc-version")
 """The cluster properties that Pacemaker and its tools change by themselves, and that are not compared."""
@@ -354,7 +338,6 @@ def _is_other_cluster(live: Facts, saved: Facts) -> bool:
 
     Many clusters have a node1. If the machine is the same, another cluster name or nodelist is only a
     difference to report."""
-    # `identity.machine` is a hash of /etc/machine-id.
     machines = {
         identity.machine
         for facts in (live, saved)

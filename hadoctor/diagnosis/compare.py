@@ -1,7 +1,7 @@
-"""Compares two snapshots: of two nodes, or of one node on two days.
+"""Flattens the facts and text files of a node into a list of labelled items, which can be compared.
 
-Each snapshot is flattened into a list of labelled items. The items that differ are then ordered by their
-relevance to a symptom."""
+The records of facts declare how they are flattened: see `facts/compared.py`. In text files, comments,
+white space and the order of lines are ignored."""
 
 from __future__ import annotations
 
@@ -40,8 +40,6 @@ from hadoctor.source import decode_for_display
 from hadoctor.thing import ThingKind
 from hadoctor.util.secrets import Masks, is_secret_name, secret_places
 
-# Flattening the facts of a node, as their records declare it (see `facts/compared.py`).
-
 
 class SnapshotItem(NamedTuple):
     """One labelled value of a snapshot, such as a sysctl, a package or a route."""
@@ -56,7 +54,7 @@ class SnapshotItem(NamedTuple):
     """Whether the item is expected to differ between nodes or over time."""
     topic: SymptomTopic = SymptomTopic.NONE
     """The kind of symptom that a difference in this item could explain."""
-    moves: bool = False
+    moves_with_resources: bool = False
     """Whether the item may belong to a resource, and so move between nodes."""
 
     def with_field(self, field: Field) -> SnapshotItem:
@@ -64,7 +62,7 @@ class SnapshotItem(NamedTuple):
         return self._replace(
             nature=max(self.nature, field.nature),
             topic=self.topic if field.topic is None else field.topic,
-            moves=self.moves or field.moves_with_resources,
+            moves_with_resources=self.moves_with_resources or field.moves_with_resources,
         )
 
 
@@ -73,7 +71,6 @@ def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]
 
     A fact that was only partly collected is left out, as a field may have its default by mistake. So is the
     result of a measurement, unless its type declares what to compare."""
-    # `Gaps` lists the facts that were only partly collected.
     gaps = node.facts.get(Gaps)
     saved_facts = json.loads(node.file_content).get("facts", {}) if node.file_content else {}
     for kind, fact in node.facts.items():
@@ -148,7 +145,6 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
             value, saved = field.convert(value), None
         if hasattr(value, "_fields"):
             title = _format_title(_comparison_spec(type(value)).title, value)
-            # `field.words` is the field's label in reports.
             label = _join_label(parent.label, field.words, title)
             yield from _record_items(value, child._replace(label=label), saved)
         elif isinstance(value, (tuple, Mapping)):
@@ -209,15 +205,12 @@ def _format_value(value: object) -> str:
     return str(value.value if isinstance(value, Enum) else value)
 
 
-# Flattening the text files of a node. Comments, white space and the order of lines are ignored.
-
 _NETWORK_TOPICS = SymptomTopic.NETWORK | SymptomTopic.RESOURCES
 _ASSIGNMENT = re.compile(r"(?:export )?(\w+)=(.*)")
 
 
 def items_of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list[SnapshotItem]]]:
-    """Yields the name and the items of each text of a node, except the CIB, which `changes` compares as a
-    tree."""
+    """Yields the name and the items of each text of a node, except the CIB, which is compared as a tree."""
     for name, text in node.texts.items():
         if name == ADDRESSES:
             yield "interfaces", list(_interface_items(facts.get(Interfaces)))
@@ -257,7 +250,6 @@ def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
     parent = SnapshotItem("", collection=CONF, topic=SymptomTopic.NETWORK | SymptomTopic.DAEMONS)
     yield parent
     for path, entry in corosync.cmap.entries.items():
-        # Items of the nature NODE_SPECIFIC are compared over time, but not between nodes.
         nature = (
             Nature.NODE_SPECIFIC if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
         )
@@ -267,7 +259,9 @@ def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
 def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]:
     if isinstance(interfaces, Unknown):
         return
-    parent = SnapshotItem("", collection=ADDRESSES, topic=_NETWORK_TOPICS, moves=True)
+    parent = SnapshotItem(
+        "", collection=ADDRESSES, topic=_NETWORK_TOPICS, moves_with_resources=True
+    )
     yield parent
     for interface in interfaces.interfaces:
         item = parent._replace(label=f"interface {interface.name}")
@@ -293,8 +287,6 @@ def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]
         routable = tuple(text for text in addresses if not text.startswith("fe80:"))
         yield from _collection_items(routable, item, Field("address {}"))
 
-
-# Finding the items in which two snapshots differ, apart from those that always differ.
 
 _GUEST_INTERFACE = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")
 """Interfaces that come and go with virtual machines and containers."""
@@ -382,8 +374,12 @@ def make_anonymizer(nodes: Iterable[Facts]) -> Anonymizer:
         )
         if isinstance(node, NodeSnapshot):
             words |= {node.name, short_name(node.name)}
-        for configured in corosync.nodes if isinstance(corosync, Corosync) else ():
-            words |= {configured.label, *(entry.text for entry in configured.addresses.values())}
+        if isinstance(corosync, Corosync):
+            for configured in corosync.nodes:
+                words |= {
+                    configured.label,
+                    *(entry.text for entry in configured.addresses.values()),
+                }
         if isinstance(interfaces, Interfaces):
             words |= {
                 str(assigned.literal)
@@ -416,7 +412,7 @@ def _find_differences(
             item
             for item in items
             if item.nature <= max_nature
-            and not (item.moves and _moves_between_nodes(item.label, moving))
+            and not (item.moves_with_resources and _moves_between_nodes(item.label, moving))
         ]
 
     only_actual, only_reference = only_in(actual, reference), only_in(reference, actual)
@@ -502,8 +498,6 @@ def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     return named or hidden or bool(secret_places(text)) or masks.messages(text) != text
 
 
-# How relevant a difference is to a symptom.
-
 _NETWORK_CONDITIONS = (
     Condition.CUT_OFF
     | Condition.LINK_DOWN
@@ -521,11 +515,11 @@ class SymptomProfile(NamedTuple):
     """The topic and the keywords of a problem, by which differences are ranked."""
 
     topic: SymptomTopic
-    words: frozenset[str]
+    keywords: frozenset[str]
     """The names and paths that the problem is about."""
 
     def is_named_in(self, difference: ItemDifference) -> bool:
-        return not self.words.isdisjoint(_KEYWORD.findall(difference.item.label))
+        return not self.keywords.isdisjoint(_KEYWORD.findall(difference.item.label))
 
     def has_topic_of(self, difference: ItemDifference) -> bool:
         return bool(self.topic & difference.item.topic)
@@ -596,8 +590,6 @@ def sort_by_relevance(
         ),
     )
 
-
-# How the nodes of a cause differ from the healthy nodes.
 
 MAX_NODES = 4
 """The maximum number of faulty nodes to compare, and of healthy nodes to compare each of them with."""

@@ -53,8 +53,6 @@ class Effect(Flag):
     CONNECTIVITY = FIREWALL | NETWORK
 
 
-# The effects of changes.
-
 _EFFECTS_BY_TOPIC = {
     ChangeTopic.COROSYNC: (
         (r"qnetd", Effect.NONE),
@@ -179,7 +177,6 @@ def is_modifying_command(line: str) -> bool:
 
 def effects_of_change(change: Change) -> Effect:
     """Returns the effects of a change, apart from those on the resources that it is `about`."""
-    # `sort` is the kind of the change.
     match change.sort:
         case NodeChangeKind.CIB:
             return Effect.CIB
@@ -197,8 +194,6 @@ def effects_of_change(change: Change) -> Effect:
     only_added = change.details and all(line.startswith("+") for line in change.details)
     return Effect.NONE if effects is Effect.ACCOUNTS and only_added else effects
 
-
-# What the failing parts depend on.
 
 _DAEMON = Effect.HOST | Effect.STOPS_NODE | Effect.KILLS_DAEMON
 _PACKETS = Effect.CONNECTIVITY | Effect.NAMES | Effect.COROSYNC | Effect.HOST

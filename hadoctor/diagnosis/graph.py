@@ -1,5 +1,7 @@
-"""The graph of which condition leads to which. Also places findings on their nodes and in that graph, and
-ranks them by urgency."""
+"""The graph of which condition leads to which, and the place of each finding in it.
+
+The graph has only direct steps. For example, a blocked port explains a stopped resource only by way of
+a finding that shows a missing node, because the cluster may be using another link."""
 
 from __future__ import annotations
 
@@ -19,9 +21,6 @@ from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Note, Reported, Severity
 from hadoctor.rule import FAMILIES, LAYERS, Selector, When
 from hadoctor.thing import Thing, ThingKind
-
-# The graph has only direct steps. For example, a blocked port explains a stopped resource only by way of a
-# finding that shows a missing node, because the cluster may be using another link.
 
 UNOBSERVABLE = Condition.CUT_OFF | Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS
 """The conditions that hardly any finding can show. A finding that causes one of them therefore directly
@@ -107,9 +106,6 @@ def direct_effects(conditions: Condition) -> Condition:
     )
 
 
-# Ranking findings. Current problems come before future risks, oversights before deliberate choices, errors
-# before warnings, and then lower layers before higher ones.
-
 WHEN_BY_URGENCY = (When.NOW, When.NOW_WITHOUT_OUTAGE, When.SETUP, When.PAST)
 """The times that a finding can be about, the most urgent first."""
 
@@ -141,7 +137,6 @@ def may_be_deliberate(reported: Reported) -> bool:
 def is_current_problem(findings: Iterable[Reported]) -> bool:
     """Returns whether any of the findings is a current problem: something is down, or would not start
     again."""
-    # `blocks` is set if the defect makes the real program fail, for example at its start.
     return any(
         reported.finding.blocks is not None or when_of(reported) is When.NOW
         for reported in findings
@@ -195,8 +190,6 @@ def finding_sort_key(reported: Reported) -> tuple[int, int, int, bool, str]:
         reported.code,
     )
 
-
-# Findings with their nodes, and with the conditions that they show and cause.
 
 LOGGED, OBSERVED, COMPARED = range(3)
 """The levels of evidence for a finding: a log message, the state of one node, or a comparison of several
@@ -288,7 +281,6 @@ class LocatedFinding(NamedTuple):
 def finding_key(reported: Reported) -> Hashable:
     """Returns a key that is equal for the same finding on different nodes."""
     finding = reported.finding
-    # `common` is the message without its node-specific parts, such as a duration.
     return reported.code, reported.severity, finding.common or finding.message, finding.about
 
 
@@ -303,7 +295,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
 
     A finding that several nodes share appears once for each of them. Measurements of the same network fault
     are merged."""
-    placed, measured = [], []
+    located, measured = [], []
     for reported in findings:
         # Measurements are only merged if there are several nodes.
         if is_measured(reported) and roster.names[1:]:
@@ -314,40 +306,38 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             roster.nodes_about(reported),
             roster.paths(reported),
         )
-        # `copies` are the locations of the same finding on other nodes.
         for at in (reported.finding.at, *reported.copies):
-            placed.append(
+            located.append(
                 LocatedFinding(
                     reported, finding_role, frozenset({roster.node_of(at)}), named, paths
                 )
             )
-    comparisons = [finding.reported for finding in placed if finding.role.compares_nodes]
+    comparisons = [finding.reported for finding in located if finding.role.compares_nodes]
     for reported, blamed, paths in merge_measurements(measured, comparisons, roster):
-        placed.append(
+        located.append(
             LocatedFinding(
                 reported, causal_role(reported), blamed, roster.nodes_about(reported), paths
             )
         )
     reporters: dict[Hashable, set[str]] = {}
-    for finding in placed:
+    for finding in located:
         reporters.setdefault(finding.key, set()).update(finding.on)
-    # `examined` names the nodes that were examined; `roster.names` also has the unreachable ones.
-    all_nodes = frozenset(roster.examined)
+    examined_nodes = frozenset(roster.examined)
     not_on_all = [
         (number, finding)
-        for number, finding in enumerate(placed)
+        for number, finding in enumerate(located)
         if not finding.role.compares_nodes
         and finding.is_warning_or_error
-        and reporters[finding.key] != all_nodes
+        and reporters[finding.key] != examined_nodes
     ]
-    for number, finding in enumerate(placed):
+    for number, finding in enumerate(located):
         if finding.role.compares_nodes:
             # A comparison blames the nodes that it names. If it names none, it blames the nodes that report
             # it if they are a minority, and otherwise all.
-            minority = 2 * len(reporters[finding.key]) < len(all_nodes)
-            blamed = finding.named_nodes or (finding.on if minority else all_nodes)
-            placed[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
-    return placed
+            minority = 2 * len(reporters[finding.key]) < len(examined_nodes)
+            blamed = finding.named_nodes or (finding.on if minority else examined_nodes)
+            located[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
+    return located
 
 
 def _narrow_blame(
@@ -373,16 +363,13 @@ def _narrow_blame(
         # The difference keeps corosync from starting, and a file can only stop the daemon that reads it. So
         # the node with that file is blamed.
         blamed = frozenset({roster.node_of(reported.finding.at)})
-    # `mirror` is the same difference as seen from the other file. Use it if the finding points at the file
-    # of a node that is not blamed.
+    # If the finding points at the file of a node that is not blamed, use the same difference as seen from
+    # the other file.
     mirror = reported.finding.mirror
     if mirror and roster.node_of(reported.finding.at) not in blamed:
         reported = reported._replace(finding=mirror)
     positions = tuple(number for number, clue in clues.items() if clue.on <= blamed)
     return comparison._replace(reported=reported, on=blamed, supporting_findings=positions)
-
-
-# Merging measurements. Several nodes report the same network fault, each from its own end of the paths.
 
 
 class _PathFinding(NamedTuple):
@@ -412,8 +399,8 @@ def merge_measurements(
 
     groups: dict[tuple[str, tuple[Thing, ...]], list[_PathFinding]] = {}
     for measurement in map(with_nodes, measured):
-        # `owner` marks a finding that a second host uses the address of the named node. If that node was
-        # examined, it has checked this itself, which is more reliable.
+        # If a second host seems to use the address of a node that was examined, that node has checked this
+        # itself, which is more reliable.
         refuted = measurement.reported.finding.data == OnPath(
             owner=True
         ) and measurement.named <= set(roster.examined)

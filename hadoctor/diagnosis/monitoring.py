@@ -1,8 +1,7 @@
-"""What scripts and monitoring ask of a diagnosis: whether the cluster is ready for the next step of planned
-work, and whether it would survive the loss of each node.
+"""Says whether a cluster is ready for the next step of planned work, for `diagnose --wait`.
 
-Both answers come from the facts and the invariants. The only findings that count are those about a service
-that clients cannot use, now or after a failover, which Pacemaker's status does not show."""
+The answer comes from the facts and the invariants. The only findings that count are those about a
+service that clients cannot use, which Pacemaker's status does not show."""
 
 from __future__ import annotations
 
@@ -47,7 +46,7 @@ MONITOR_DURATION = 5.0
 """Seconds that a monitor is given to run, and to publish its result."""
 
 
-class _ClusterView(NamedTuple):
+class MemberView(NamedTuple):
     """The cluster as one member sees it. `facts` include what all members know about the replicas."""
 
     member: Member
@@ -55,11 +54,11 @@ class _ClusterView(NamedTuple):
     facts: Facts
 
 
-def _best_view(snapshots: Snapshots) -> _ClusterView | None:
+def best_member_view(snapshots: Snapshots) -> MemberView | None:
     """Returns the view of a quorate member, preferably the DC; None if Pacemaker answers on no member."""
     reports = snapshots.replica_reports
     views = (
-        _ClusterView(member, state, member.facts.with_({ReplicaReports: reports}))
+        MemberView(member, state, member.facts.with_({ReplicaReports: reports}))
         for member in snapshots.members
         if isinstance(state := member.facts.get(ClusterState), ClusterState)
     )
@@ -68,9 +67,6 @@ def _best_view(snapshots: Snapshots) -> _ClusterView | None:
         key=lambda view: (view.state.quorate, view.state.dc == view.member.name),
         default=None,
     )
-
-
-# Whether the cluster is ready, for `diagnose --wait`.
 
 
 def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet, ...]:
@@ -82,7 +78,7 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
     states = (member.facts.get(ClusterState) for member in snapshots.members)
     if any(isinstance(state, ClusterState) and state.at_work for state in states):
         unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
-    if view := _best_view(snapshots):
+    if view := best_member_view(snapshots):
         unmet += _unmonitored(view.state)
         unmet += _unmet_replicas(view, steady_seconds)
     # The wait for a monitor only begins when all else is in order.
@@ -130,7 +126,7 @@ def _unmonitored(state: ClusterState) -> Iterator[Unmet]:
                 yield Unmet("resources", text, node=node.name)
 
 
-def _replications(view: _ClusterView) -> Iterator[tuple[Replication, dict[str, DataCopy]]]:
+def _replications(view: MemberView) -> Iterator[tuple[Replication, dict[str, DataCopy]]]:
     """Yields each replication as its agent shows it, with the copies about which the service itself has
     answered, by node."""
     pacemaker, answers = view.facts.get(Pacemaker), view.facts.get(ReplicaReports)
@@ -142,15 +138,15 @@ def _replications(view: _ClusterView) -> Iterator[tuple[Replication, dict[str, D
                 yield replication, {copy.node: copy for copy in copies}
 
 
-def _unmet_replicas(view: _ClusterView, steady_seconds: float) -> Iterator[Unmet]:
-    for replication, asked in _replications(view):
+def _unmet_replicas(view: MemberView, steady_seconds: float) -> Iterator[Unmet]:
+    for replication, answered_copies in _replications(view):
         interval = _monitor_interval(view, replication)
         for copy in replication.replicas:
-            answer = asked.get(copy.node)
+            answer = answered_copies.get(copy.node)
             # A PostgreSQL replica cannot be promoted until its agent has noticed that it is current.
             agent_decides = answer and answer.is_current and replication.kind in POSTGRESQL_KINDS
             deciding = copy if agent_decides else answer or copy
-            why, seen, awaits_monitor = _why_not_current(deciding, replication), False, False
+            why, seen, awaits_monitor = why_not_current(deciding, replication), False, False
             if why:
                 seen = deciding.report.state is not CopyState.UNKNOWN
             elif answer:
@@ -167,22 +163,24 @@ def _unmet_replicas(view: _ClusterView, steady_seconds: float) -> Iterator[Unmet
             yield Unmet("replicas", text, seen, copy.node, replication.resource, awaits_monitor)
 
 
-def _why_not_current(copy: DataCopy, replication: Replication) -> str:
+def why_not_current(copy: DataCopy, replication: Replication) -> str:
     # An agent that hadoctor does not know has only the promotion score to show that a replica is fit.
     if copy.is_current or (not replication.kind and (copy.score or 0) > 0):
         return ""
     return copy.report.text or copy.objection or "its agent shows no state"
 
 
-def _monitor_interval(view: _ClusterView, replication: Replication) -> float:
+def _monitor_interval(view: MemberView, replication: Replication) -> float:
     """Returns the seconds between two updates of the state of the replicas; 0 if there are none. The agents
     for PostgreSQL only update it on the primary."""
     pacemaker = view.facts.get(Pacemaker)
     resources = pacemaker.resources if isinstance(pacemaker, Pacemaker) else {}
     resource = resources.get(replication.resource)
+    if not resource:
+        return 0.0
     intervals = (
         (values.interval(operation.interval) or 0) / 1000
-        for operation in (resource.operations if resource else ())
+        for operation in resource.operations
         if operation.name == "monitor" and operation.enabled
         if replication.kind not in POSTGRESQL_KINDS
         or (operation.role or "").lower() in PROMOTED_ROLES
@@ -194,19 +192,20 @@ def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
     """Yields what "ready" does not cover."""
     if snapshots.is_local_only:
         yield "what only the other nodes can see, such as the links between them (needs --all)"
-    view = _best_view(snapshots)
-    for replication, asked in _replications(view) if view else ():
-        if nodes := [copy.node for copy in replication.replicas if copy.node not in asked]:
+    view = best_member_view(snapshots)
+    if view is None:
+        return
+    for replication, answered_copies in _replications(view):
+        if nodes := [
+            copy.node for copy in replication.replicas if copy.node not in answered_copies
+        ]:
             yield f"the lag of '{replication.resource}' on {listed(nodes)}: only its agent's state is known"
 
 
 def primaries(snapshots: Snapshots) -> dict[str, list[str]]:
     """Returns the nodes on which each resource is promoted."""
-    view = _best_view(snapshots)
+    view = best_member_view(snapshots)
     return {item.resource: item.primaries for item, _ in _replications(view)} if view else {}
-
-
-# Whether the cluster would survive the loss of each node, for the metrics.
 
 
 def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
@@ -217,7 +216,7 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
     from hadoctor.scheduler.verdict.survive import check_takeovers
 
     snapshots, health = diagnosis.snapshots, diagnosis.report.health
-    view = _best_view(snapshots)
+    view = best_member_view(snapshots)
     if view is None or health is None:
         return {}
     examined = (member.facts.get(Readiness) for member in snapshots.members)
@@ -239,7 +238,7 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
     return {name: answers.get(name) for name in online}
 
 
-def _survives(failover: Failover, view: _ClusterView, health: Health) -> bool | None:
+def _survives(failover: Failover, view: MemberView, health: Health) -> bool | None:
     """Returns the result of a simulated loss, corrected by what the running cluster shows: the simulation
     takes votes and fencing from the configuration."""
     broken = {item.invariant for item in health.observations if item.status is Status.BROKEN}
@@ -259,7 +258,7 @@ def _survives(failover: Failover, view: _ClusterView, health: Health) -> bool | 
     if not isinstance(replications, Replications) or max(map(own.status, assumed)) > Status.HOLDS:
         return None
     promotes_unknown_copy = any(
-        _why_not_current(copy, replication)
+        why_not_current(copy, replication)
         for replication in replications.by_id.values()
         for copy in replication.replicas
         if (replication.resource, copy.node, True) in failover.targets
@@ -268,7 +267,7 @@ def _survives(failover: Failover, view: _ClusterView, health: Health) -> bool | 
 
 
 def _can_serve(
-    failover: Failover, view: _ClusterView, nodes: Mapping[str, ExaminedNode]
+    failover: Failover, view: MemberView, nodes: Mapping[str, ExaminedNode]
 ) -> bool | None:
     """Returns whether the remaining nodes pass the checks that `plan --stop` makes of them."""
     pacemaker = view.facts.get(Pacemaker)
@@ -301,7 +300,7 @@ def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNode
     )
 
 
-def _loses_quorum(lost: str, view: _ClusterView) -> bool:
+def _loses_quorum(lost: str, view: MemberView) -> bool:
     """Returns whether the votes that are cast now would be too few without those of a node."""
     quorum = view.facts.get(QuorumState)
     if not isinstance(quorum, QuorumState) or view.state.no_quorum_policy == "ignore":

@@ -14,7 +14,6 @@ from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis import run
 from hadoctor.diagnosis.graph import causal_role, is_current_problem, when_of
-from hadoctor.diagnosis.history.incident import History, Trigger
 from hadoctor.diagnosis.pasted_nodes import (
     STDIN,
     ParsedPart,
@@ -26,6 +25,7 @@ from hadoctor.engine import Cause
 from hadoctor.engine.registry import RuleSelection, is_selected
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.logs.events import is_unrecognised_error, shorten_and_mask
+from hadoctor.facts.logs.incidents import History, Trigger
 from hadoctor.facts.node.applications import Drbd
 from hadoctor.facts.node.cluster import ClusterState, FailedOn, is_real_name
 from hadoctor.facts.node.log import Log
@@ -49,11 +49,10 @@ def diagnose(
 ) -> run.Diagnosis:
     """Returns the diagnosis for the parts of a pasted text, of which there must be at least one.
 
-    A part is, for example, the output of one command; `part.extracted` is the data that was read from it.
     `targets` maps the releases that the text shows to the releases to check against."""
     current_time = time.time()
-    with_cib = dict.fromkeys(part.source.path for part in parts if part.has_cib)
-    paths = tuple("-" if path == STDIN else path for path in with_cib)
+    paths_with_cib = dict.fromkeys(part.source.path for part in parts if part.has_cib)
+    paths = tuple("-" if path == STDIN else path for path in paths_with_cib)
     nodes = tuple(pasted_members(parts, targets, current_time))
     snapshots = Snapshots(nodes, unreadable=tuple(unreadable), paths=paths)
     history = _pasted_history(parts, nodes, current_time)
@@ -142,15 +141,13 @@ def _display_order(cause: Cause) -> tuple[bool, bool]:
     return not is_current, not is_current and when_of(cause.finding) is not When.PAST
 
 
-# Rules cite the command that a probe runs as their source. A finding about pasted text must cite the pasted
-# command instead.
-
 _FACT_BY_COMMAND = {"crm_mon -1 -r --output-as=xml": ClusterState, "drbdsetup status --json": Drbd}
 """For the commands that probes run: the fact that they yield, by which the pasted equivalent is found."""
 
 
 def with_pasted_sources(cause: Cause, parts: Sequence[ParsedPart]) -> Cause:
-    """Returns the cause with the pasted commands as the sources of its findings."""
+    """Returns the cause with the pasted commands as the sources of its findings. Rules cite the command that
+    a probe runs instead."""
     root, *consequences = (_cite_pasted(reported, parts) for reported in cause.findings)
     return cause._replace(finding=root, consequences=tuple(consequences))
 
@@ -180,8 +177,6 @@ def _pasted_span(at: Span, parts: Sequence[ParsedPart]) -> Span:
     ].source
     return evidence(node + colon + (shorten_and_mask(part.command) or reader.name))
 
-
-# Asking for more output.
 
 _COROSYNC_LOG = sh("journalctl -u corosync -n 200")
 _PACEMAKER_LOG = sh("journalctl -u pacemaker -n 200")
@@ -239,7 +234,6 @@ def commands_to_request(
     if (incident := causes[0].incident) and incident.trigger in _EXPLAINED_TRIGGERS:
         return ()
     finding, nodes = causes[0].finding, parts_by_node(parts)
-    # The conditions that the finding shows (its symptoms), and those that it causes.
     root_role = causal_role(finding)
     symptoms = root_role.shows
     if root_role.causes and not symptoms & Condition.FENCE_DEVICE_FAILED:

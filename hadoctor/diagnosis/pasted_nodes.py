@@ -1,4 +1,4 @@
-"""Reads the files given to `diagnose`, and builds snapshots of the nodes that pasted text describes."""
+"""Builds snapshots of the nodes that pasted text describes."""
 
 from __future__ import annotations
 
@@ -133,7 +133,7 @@ def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
     return [
         ParsedPart(part, answers)
         for part in parts
-        # A reader with a `notation` is one for a configuration file.
+        # Only the readers of configuration files have a notation.
         for answers in ([PartData()] if part.reader.notation else part.reader.read(part.part))
     ]
 
@@ -154,12 +154,12 @@ def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
     if len(named) == 1:
         return {named[0]: list(parts)}
     # Parts that are valid for all nodes do not need a node of their own.
-    if named and all(map(_is_shared, groups.get("", ()))):
+    if named and all(map(applies_to_all_nodes, groups.get("", ()))):
         groups.pop("", None)
     return groups
 
 
-def _is_shared(part: ParsedPart) -> bool:
+def applies_to_all_nodes(part: ParsedPart) -> bool:
     """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
     return bool(part.source.reader.notation) or part.has_cib or ClusterState in part.extracted.facts
 
@@ -170,7 +170,7 @@ def pasted_members(
     """Yields the nodes that the parts describe. `targets` maps the releases that the text shows to the
     releases to check against."""
     nodes = parts_by_node(parts)
-    shared = [part for part in parts if _is_shared(part)]
+    shared = [part for part in parts if applies_to_all_nodes(part)]
     latest = max(part.extracted.collected_at for part in parts) or current_time
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
@@ -183,8 +183,8 @@ def pasted_members(
             **extract_configs([part.source for part in shared_parts]),
             **extract_configs([part.source for part in node_parts]),
         }
-        taken = max(part.extracted.collected_at for part in node_parts) or latest
-        collected = _as_bundle(name, [*shared_parts, *node_parts], configurations, taken)
+        collected_at = max(part.extracted.collected_at for part in node_parts) or latest
+        collected = _as_bundle(name, [*shared_parts, *node_parts], configurations, collected_at)
         # With several nodes, each finding is prefixed with its node. With one node, the message names it.
         prefix = (name or UNNAMED) if len(nodes) > 1 else ""
         node = _build_snapshot(
@@ -236,7 +236,10 @@ def _cluster_wide_content(part: ParsedPart) -> ParsedPart:
 
 
 def _as_bundle(
-    name: str, parts: Sequence[ParsedPart], configurations: Mapping[str, PastedConfig], taken: float
+    name: str,
+    parts: Sequence[ParsedPart],
+    configurations: Mapping[str, PastedConfig],
+    collected_at: float,
 ) -> CollectedNode:
     """Returns the parts of a node in the form of a bundle, so that the probes for bundles can read them."""
     answers = [part.extracted for part in parts]
@@ -252,7 +255,7 @@ def _as_bundle(
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
     }
     log = "".join(answer.log for answer in answers)
-    return CollectedNode(name, "pasted text", taken, 0, Tree(files), outputs, log)
+    return CollectedNode(name, "pasted text", collected_at, 0, Tree(files), outputs, log)
 
 
 def _build_snapshot(
@@ -353,13 +356,10 @@ def _build_member(
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
         prefix or node.name,
-        # `blanked_readers` are for configurations in which somebody may have blanked out values.
         (*partial, *subjects(node, targets, prefix, {**blanked_readers(node), **readers})),
         targets,
     )
 
-
-# If Pacemaker is installed, crm_simulate derives the cluster state from a pasted CIB.
 
 SIMULATION_TIMEOUT = 10.0
 """The timeout for crm_simulate, in seconds."""
@@ -394,8 +394,6 @@ def _run_scheduler(cib: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]]
     except SchedulerError:
         return None
 
-
-# Reading the arguments of `diagnose`: bundles and saved facts, or else any text.
 
 STDIN = "<stdin>"
 NOTHING_RECOGNISED = (
@@ -536,8 +534,8 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return [Input(path, "unknown", str(error))]
     if foreign.describe_binary(data):
         return [Input(path, "unknown", NOTHING_RECOGNISED)]
-    # A large log is reduced to its relevant lines. `lost` is true if some of those had to be dropped too.
-    data, lost = condense_log(data)
+    # A large log is reduced to its relevant lines.
+    data, lost_relevant_lines = condense_log(data)
     if why := too_large("", data):
         return [Input(path, "unknown", why)]
     notation = notation_by_name(os.path.basename(path))
@@ -548,7 +546,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
             [LocatedPart(path, reader, Part(data.decode(errors="surrogateescape")), file=True)]
         )
     restored = restored_lines(data)
-    cut = lost or Alteration.CUT in restored.alterations
+    cut = lost_relevant_lines or Alteration.CUT in restored.alterations
     parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
     parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
     return parts or [
@@ -559,11 +557,11 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
 def _has_only_commands(data: bytes) -> bool:
     """Returns whether a text is just crm or pcs commands, of which one changes something."""
     lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
-    # Each line becomes a `Prompt` if it is a command, or else stays text. `FENCE` stands for the border of
-    # a code block.
-    typed = [parse_prompt(line, lambda _: False) or line for line in lines]
-    commands = [line.command for line in typed if isinstance(line, Prompt)]
-    other_lines = (line for line in typed if isinstance(line, str) and line not in ("", FENCE))
+    prompts_or_text = [parse_prompt(line, lambda _: False) or line for line in lines]
+    commands = [line.command for line in prompts_or_text if isinstance(line, Prompt)]
+    other_lines = (
+        line for line in prompts_or_text if isinstance(line, str) and line not in ("", FENCE)
+    )
     return any(map(_MODIFYING_COMMAND.match, commands)) and all(
         line.startswith("#") for line in other_lines
     )

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hadoctor.collect.probe.isolation import is_below
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.diagnosis.takeover import ExaminedNode, conditions_of, with_code
+from hadoctor.diagnosis.takeover import ExaminedNode, conditions_of, message_with_code
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.applications import Readiness, ServiceBinds, start_obstacles
@@ -72,7 +72,7 @@ def predict_reboot(
         [],
     )
     for reported in node.findings:
-        conditions, text = conditions_of(reported), with_code(reported)
+        conditions, text = conditions_of(reported), message_with_code(reported)
         is_error = reported.severity is Severity.ERROR
         # A daemon that is merely stopped now starts at boot, so only the causes count.
         causes = causal_role(reported).causes if is_error else Condition.NONE
@@ -176,7 +176,9 @@ def _doubts(node: ExaminedNode, pacemaker: Pacemaker) -> Iterator[str]:
         yield f"{boot.new_key} was written after corosync started, which may still use an older key"
     for name in ("corosync", "pacemaker"):
         unit = unit_of(node.facts.get(Services), name)
-        for override in unit.overrides if unit and unit.name in boot.edited_units else ():
+        if not unit or unit.name not in boot.edited_units:
+            continue
+        for override in unit.overrides:
             if override.line.startswith(("Exec", "Condition", "Assert", "Requi", "BindsTo")):
                 yield f"{name} has not been started since {override.path} set {override.line}"
 
@@ -188,9 +190,10 @@ def _unchecked(node: ExaminedNode) -> Iterator[str]:
     rules, boot = node.facts.get(BootFirewall), node.fact(NextBoot)
     units = (node.fact(FirewallUnits) or FirewallUnits()).units
     # ufw and firewalld store their rules themselves, so those of the next boot are known while they run.
-    for unit in units if isinstance(rules, Unknown) else ():
-        if unit.boots and not (unit.active and unit.name.startswith(("ufw", "firewalld"))):
-            yield f"the rules that {unit.name} loads at boot"
+    if isinstance(rules, Unknown):
+        for unit in units:
+            if unit.boots and not (unit.active and unit.name.startswith(("ufw", "firewalld"))):
+                yield f"the rules that {unit.name} loads at boot"
     if boot and boot.unstored_addresses is None:
         yield "its addresses: hadoctor found no network configuration"
     service = unit_of(node.facts.get(Services), "pacemaker")

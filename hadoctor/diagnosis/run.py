@@ -42,7 +42,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.history.incident import History
+    from hadoctor.facts.logs.incidents import History
 
 OUTDATED_CIB = "this copy of the CIB is outdated, and will be replaced when the node joins"
 
@@ -76,8 +76,7 @@ def diagnose(
     inputs = [source for node in members for source in node.inputs]
     unreachable = [Input(host.name, "node", host.why) for host in snapshots.unreachable]
     inputs += unreachable
-    # The ssh route to each node (`node_results` has one entry for each). No routes are used if hadoctor ran
-    # on a member of the cluster, which `local_member` then names.
+    # No ssh routes are used if hadoctor ran on a member of the cluster.
     routes = (
         {}
         if snapshots.local_member
@@ -87,7 +86,7 @@ def diagnose(
     report = run(
         inputs, *options, per_node=True, routes=routes, source=_source_arguments(snapshots)
     )
-    report = report._replace(findings=_reconciled(report.findings))
+    report = report._replace(findings=_without_repeated_failures(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)
     snapshots = with_ssh_explained(snapshots, report.causes)
     explained = {
@@ -106,7 +105,7 @@ def diagnose(
     return Diagnosis(report, snapshots)
 
 
-def _reconciled(findings: Sequence[Reported]) -> tuple[Reported, ...]:
+def _without_repeated_failures(findings: Sequence[Reported]) -> tuple[Reported, ...]:
     """Returns the findings without duplicates of a failure. A finding that merely quotes a failure from a
     pasted status (`ListedInStatus`) is dropped if another warning or error reports that failure."""
     reported_items: set[object] = set()
@@ -140,7 +139,6 @@ def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
         return (
             () if snapshots.local_member else ("--on", snapshots.node_results[0].route.destination)
         )
-    # `paths` are the pasted files with a CIB, and `origins` the support bundles.
     return snapshots.paths or tuple(
         dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
     )
@@ -207,16 +205,15 @@ def _undecided_checks(report: Report, members: Sequence[Member]) -> Iterator[Ski
     sure."""
     without_findings = sorted(report.checked - {reported.code for reported in report.findings})
     for member in members:
-        for code in without_findings if member.undecided_rules else ():
+        if not member.undecided_rules:
+            continue
+        for code in without_findings:
             # The keys are codes of single rules, or layers: groups of rules by topic, such as "names".
             why = member.undecided_rules.get(layer_of_code(code)) or member.undecided_rules.get(
                 code
             )
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, member.subject.input.path)
-
-
-# Causes for the report of `check`, which may cover several clusters as well as plain files.
 
 
 def with_causes(report: Report) -> Report:
@@ -287,9 +284,6 @@ def _with_unique_names(members: Sequence[Member]) -> tuple[Member, ...]:
 
 def _worst_severity(report: Report) -> Severity | None:
     return max((reported.severity for reported in report.findings), default=None)
-
-
-# Which nodes belong to one cluster, and which of its nodes are missing.
 
 
 def find_unrelated_pair(members: Sequence[Member]) -> tuple[str, str] | None:

@@ -19,7 +19,7 @@ from hadoctor.diagnosis.takeover import (
     TakeoverJudge,
     added_nodes,
     conditions_of,
-    unless_intended,
+    message_with_ignore_hint,
 )
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.invariants import Health, Invariant
@@ -254,13 +254,15 @@ class _StopJudge:
             if stopping.isdisjoint(timeout.resources):
                 continue
             if timeout.is_cut_down:
-                doubts.append(f"a stop may time out: {unless_intended(reported)}")
+                doubts.append(f"a stop may time out: {message_with_ignore_hint(reported)}")
             else:
                 unchecked.append(f"whether all stops finish in time: {reported.finding.message}")
         if self.cluster.live and self.votes is None:
             unseen.append("corosync could not be asked for the votes")
+        unknown = [*elections, *doubts]
         # Files cannot show what a node has, so the answer for them rests on assumptions, and says so.
-        unknown = [*elections, *doubts, *unseen * self.cluster.live]
+        if self.cluster.live:
+            unknown += unseen
         return StopPlan(
             self.leaving,
             self.cluster.live,
@@ -315,7 +317,9 @@ class _StopJudge:
         if self._has_sbd_without_disk(name) and self._is_two_node():
             yield f"the watchdog would reset {name} once it is alone: its SBD has no usable disk"
         drbd = node.fact(Drbd)
-        for resource in drbd.resources if drbd else ():
+        if not drbd:
+            return
+        for resource in drbd.resources:
             peers = (peer for peer in resource.peers if peer.name in self.staying)
             copies = (resource.disks, *(peer.disks for peer in peers))
             if resource.role == "Primary" and not any({*disks} == {"UpToDate"} for disks in copies):
@@ -345,8 +349,8 @@ class _StopJudge:
         return unit is not None and unit.active == "active"
 
     def _stop_failures(self, node: ExaminedNode) -> Iterator[str]:
-        readiness = node.fact(Readiness)
-        for id_, needs in readiness.needs.items() if readiness else ():
+        readiness = node.fact(Readiness) or Readiness()
+        for id_, needs in readiness.needs.items():
             if node.name in self.handover.before.get(id_, ActiveNodes()).nodes:
                 for need in needs:
                     # systemd can stop a unit that it cannot start, but an OCF agent is needed for both.
@@ -362,8 +366,6 @@ class _StopJudge:
                 f"the stop of '{id_}' may fail on {name}: force_unmount is off,"
                 f" and it is in use by {listed(users, 3)}"
             )
-
-    # Resources
 
     def _change(self, id_: str) -> ResourceChange | None:
         handover = self.handover
@@ -393,7 +395,9 @@ class _StopJudge:
 
     def _elections(self) -> Iterator[str]:
         """Yields the resources whose agent may only give a replica a score once the primary is gone."""
-        for id_, is_demoted in self.handover.stopped.items() if self.keeps_running else ():
+        if not self.keeps_running:
+            return
+        for id_, is_demoted in self.handover.stopped.items():
             copies = self.replications[id_].replicas if id_ in self.replications else []
             fit = [copy for copy in copies if copy.node in self.staying and copy.is_current]
             if is_demoted and fit and all((copy.score or 0) <= 0 for copy in fit):
@@ -422,13 +426,13 @@ class _StopJudge:
                 " put the node on standby first"
             )
 
-    # Fencing
-
     def _fencing_lost(self) -> Iterator[str]:
         before, after = (
             FencingPredictor(self.pacemaker, nodes) for nodes in (self.online, self.staying)
         )
-        for name in self.staying if before.on else ():
+        if not before.on:
+            return
+        for name in self.staying:
             if (why := after.why_not(name)) and not before.why_not(name):
                 yield f"{name} could no longer be fenced: {why}"
 
@@ -461,8 +465,6 @@ class _StopJudge:
             return True, f"{listed(self.staying)} can still fence each other"
         return True, f"{self.staying[0]} can fence {listed(self.leaving)} if the stop fails"
 
-    # The time without the nodes, and their return
-
     def _reboot(self, name: str) -> Reboot:
         waiting = (
             f"'{id_}' does not start there again: {why}"
@@ -475,7 +477,7 @@ class _StopJudge:
         places = self.handover.before.items()
         clones = {id_ for id_, place in places if name in place.nodes and place.nodes[1:]}
         doubts = dict.fromkeys(
-            unless_intended(reported)
+            message_with_ignore_hint(reported)
             for reported, difference in self.takeover.findings_with(DifferingSettings)
             if clones & {*difference.resources} and name.lower() in difference.with_own_lines
         )

@@ -92,8 +92,8 @@ class _NodeChanges(NamedTuple):
     """Seconds by which the node's clock is ahead."""
     never_joined: frozenset[str]
     """The nodes that have not been members since this node's corosync started."""
-    was_complete: bool
-    """Whether all nodes are known to have been members since then."""
+    had_all_members: bool
+    """Whether all nodes are known to have been members since that start."""
 
 
 class _Problem(NamedTuple):
@@ -130,7 +130,6 @@ class _SuspectChange(NamedTuple):
     def sort_key(self) -> tuple[int, bool, float, float]:
         """Returns the sort key, the likeliest change first. An edit is more informative than a restart or
         boot."""
-        # `applies` is true for a start, restart or boot, which puts earlier edits into effect.
         return self.rank, self.change.applies, self.age, -self.change.time
 
     @property
@@ -147,8 +146,8 @@ class _SuspectChange(NamedTuple):
             onset and change.sort is NodeChangeKind.UNIT and change.name == onset.trouble.value
         )
 
-    def to_hint(self, alone: bool) -> Hint:
-        """Returns the change as a hint. `alone` is true if only one node was examined."""
+    def to_hint(self, is_only_node: bool) -> Hint:
+        """Returns the change as a hint."""
         change, node = self.change, self.node
         if self.onset and not self.is_onset:
             seconds = round(self.onset.time - change.time)
@@ -158,7 +157,7 @@ class _SuspectChange(NamedTuple):
             text = f"{change.text} {ago(node.fact.now - change.time)}"
         if self.applied_by:
             text += f", and {self.applied_by.text} {'in between' if self.onset else 'since'}"
-        where = "" if alone or change.sort is NodeChangeKind.CIB else node.name
+        where = "" if is_only_node or change.sort is NodeChangeKind.CIB else node.name
         return Hint(HintKind.CHANGE, text, where, change.details, change.time - node.clock_offset)
 
 
@@ -167,7 +166,7 @@ class SuspectFinder:
     fits."""
 
     def __init__(self, snapshots: Snapshots) -> None:
-        self._alone = snapshots.is_local_only
+        self._is_only_node = snapshots.is_local_only
         self._members = snapshots.members
         self._roster = Roster(snapshots.members)
         self._nodes = list(_nodes_with_changes(snapshots.members))
@@ -178,8 +177,7 @@ class SuspectFinder:
         suspects = sorted(
             self._suspects(self._describe_problem(cause)), key=lambda suspect: suspect.sort_key
         )
-        # That a daemon was started is no explanation for its failure to start. `applies` is true for a
-        # start, restart or boot, which applies earlier edits.
+        # That a daemon was started is no explanation for its failure to start.
         suspects = [
             suspect for suspect in suspects if not (suspect.is_onset and suspect.change.applies)
         ]
@@ -192,7 +190,7 @@ class SuspectFinder:
             best.setdefault(suspect.key, suspect)
         new = [key for key in list(best)[:MAX_HINTS] if key not in self._already_hinted]
         self._already_hinted.update(new)
-        return [best[key].to_hint(self._alone) for key in new]
+        return [best[key].to_hint(self._is_only_node) for key in new]
 
     def _suspects(self, problem: _Problem) -> Iterator[_SuspectChange]:
         """Yields the changes on all nodes that may have caused `problem`."""
@@ -204,7 +202,7 @@ class SuspectFinder:
                 _last_good_start(node.fact.changes, onset), until - UNEXPLAINED_WINDOW
             )
             # A boot is not to blame for a missing member if all nodes have been members since that boot.
-            booted_well = node.was_complete and problem.shows & MEMBERSHIP_CONDITIONS
+            booted_well = node.had_all_members and problem.shows & MEMBERSHIP_CONDITIONS
             before = [
                 change
                 for change in node.fact.changes
@@ -215,11 +213,13 @@ class SuspectFinder:
                 and not _is_successful_start(change, onset)
                 and not (booted_well and change.sort is NodeChangeKind.BOOT)
                 and not _is_proven_harmless(change, proven_before, problem)
-                and not _has_served_with(change, onset)
+                and not _resource_worked_since(change, onset)
             ]
             for change, applied_by in group_changes(before):
                 age = until - (applied_by or change).time
-                if (rank := _match_rank(change, age, problem, dated=onset is not None)) is not None:
+                if (
+                    rank := _match_rank(change, age, problem, onset_is_known=onset is not None)
+                ) is not None:
                     yield _SuspectChange(rank, age, node, change, applied_by, onset)
 
     def _describe_problem(self, cause: Cause) -> _Problem:
@@ -242,7 +242,9 @@ class SuspectFinder:
         explained = not root.shows or bool(root.causes and not root.compares_nodes)
         # Trouble between nodes may come from a change on any node, unless the root finding is a plain
         # defect on one of several examined nodes.
-        anywhere = shows & PEER_SYMPTOMS and (self._alone or root.shows or root.compares_nodes)
+        anywhere = shows & PEER_SYMPTOMS and (
+            self._is_only_node or root.shows or root.compares_nodes
+        )
         return _Problem(
             shows,
             dependencies_of_cause(cause, (member.facts for member in self._members)),
@@ -313,13 +315,13 @@ def _nodes_with_changes(members: Sequence[Member]) -> Iterator[_NodeChanges]:
                 offset.seconds if isinstance(offset, ClockOffset) and len(references) == 1 else 0.0
             )
             running, never_joined = member.facts.get(RunningMap), _never_joined(member)
-            was_complete = isinstance(running, RunningMap) and running.nodes and not never_joined
+            had_all_members = isinstance(running, RunningMap) and running.nodes and not never_joined
             yield _NodeChanges(
                 member.name,
                 _with_running_differences(fact, member),
                 seconds,
                 never_joined,
-                bool(was_complete),
+                bool(had_all_members),
             )
 
 
@@ -378,7 +380,6 @@ def _find_onset(node: _NodeChanges, problem: _Problem) -> Onset | None:
 def _onset_of_loss(onsets: Sequence[Onset], never_joined: frozenset[str]) -> Onset:
     """Returns the earliest onset for missing nodes, with a text that names them. Only a node that is known
     to have been a member is said to have gone missing."""
-    # `worked` is when the node last became a member, or 0.
     lost = [onset for onset in onsets if onset.worked or onset.name not in never_joined]
     first = min(lost or onsets, key=lambda onset: onset.time)
     names = listed(
@@ -396,7 +397,6 @@ def _is_successful_start(change: Change, onset: Onset | None) -> bool:
     """Returns whether `change` is a boot or a start of corosync after which the cluster worked. Such a
     change is not suspect."""
     if change.sort is NodeChangeKind.BOOT:
-        # `worked` is when the affected part last started to work.
         return onset is None or change.time < onset.worked
     starts = change.sort is NodeChangeKind.UNIT and change.topic is ChangeTopic.COROSYNC
     return starts and onset is not None and change.time < onset.worked - 1
@@ -415,7 +415,7 @@ def _is_proven_harmless(change: Change, proven_before: float, problem: _Problem)
     return old and problem.about.isdisjoint(change.about)
 
 
-def _has_served_with(change: Change, onset: Onset | None) -> bool:
+def _resource_worked_since(change: Change, onset: Onset | None) -> bool:
     """Returns whether a file was changed long before the last start of the failed resource, which then
     worked."""
     return (
@@ -432,9 +432,10 @@ def _is_cluster_wide(change: Change) -> bool:
     )
 
 
-def _match_rank(change: Change, age: float, problem: _Problem, *, dated: bool) -> int | None:
-    """Returns how closely a change matches a problem, or None if it is too far off in time or unrelated.
-    `dated` is true if the onset of the problem is known."""
+def _match_rank(
+    change: Change, age: float, problem: _Problem, *, onset_is_known: bool
+) -> int | None:
+    """Returns how closely a change matches a problem, or None if it is too far off in time or unrelated."""
     effects = effects_of_change(change)
     # A change that only concerns resources cannot disturb corosync or Pacemaker's daemons.
     is_resource_change = effects is Effect.CIB or (change.concerns_resource and not effects)
@@ -442,19 +443,16 @@ def _match_rank(change: Change, age: float, problem: _Problem, *, dated: bool) -
         return None
     # A changed file or package may only take effect at a much later start. Other changes take effect at
     # once.
-    any_age = change.sort in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE) or not dated
+    any_age = change.sort in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE) or not onset_is_known
     if problem.about.intersection(change.about) and (any_age or age < UNEXPLAINED_WINDOW):
         return SAME_OBJECT
-    if (problem.explained and not dated) or not effects & problem.depends_on:
+    if (problem.explained and not onset_is_known) or not effects & problem.depends_on:
         return None
     # A command or a restart affects corosync at once, whereas a resource may only fail at its next start.
     at_once = not any_age and problem.shows & _DAEMON_CONDITIONS
     window = EXPLAINED_WINDOW if problem.explained or at_once else UNEXPLAINED_WINDOW
     return DEPENDENCY if age < window else None
 
-
-# Grouping the changes on a node that belong together: a command, the edit that it made, and the restart
-# that put the edit into effect.
 
 EDITOR_DELAY = 1800.0
 """The maximum seconds from the start of an editor to the saving of the file."""
@@ -504,7 +502,7 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
 
 def _collapse_restarts(changes: Sequence[Change]) -> list[Change]:
     """Returns the changes with each pair that disables and enables a resource replaced by one restart: the
-    second change is kept, and marked as one that `applies` earlier edits."""
+    second change is kept, and marked as one that applies earlier edits."""
     kept: list[Change] = []
     for change in changes:
         toggles = {

@@ -32,9 +32,8 @@ if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Member
     from hadoctor.diagnosis.run import Diagnosis
 
-T = TypeVar("T")
-
-# The nodes, with what was found on them.
+Fact = TypeVar("Fact")
+FindingData = TypeVar("FindingData")
 
 
 class ExaminedNode(NamedTuple):
@@ -46,12 +45,12 @@ class ExaminedNode(NamedTuple):
     why_unexamined: str = "the input does not show the host"
     """The reason to give if a fact is missing."""
 
-    def fact(self, kind: type[T]) -> T | None:
+    def fact(self, kind: type[Fact]) -> Fact | None:
         known = self.facts.get(kind)
         return None if isinstance(known, Unknown) else known
 
     def quote(self, reported: Reported) -> str:
-        return f"on {self.name}, {with_code(reported)}"
+        return f"on {self.name}, {message_with_code(reported)}"
 
 
 def conditions_of(reported: Reported) -> Condition:
@@ -60,7 +59,7 @@ def conditions_of(reported: Reported) -> Condition:
     return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
 
 
-def with_code(reported: Reported) -> str:
+def message_with_code(reported: Reported) -> str:
     return f"{reported.finding.message} ({reported.code})"
 
 
@@ -104,9 +103,6 @@ def matching_node(name: str, state: ClusterState) -> str:
         if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
     ]
     return matches[0] if len(matches) == 1 else ""
-
-
-# What happens to each resource.
 
 
 class ResourceChange(NamedTuple):
@@ -178,7 +174,8 @@ class TakeoverJudge:
             return None
         # A clone goes on if one of its remaining instances works.
         faults = [[*self._faults(id_, name)] for name in new.nodes]
-        change = ResourceChange(id_, "continue", new.nodes, tuple(faults[0] * all(faults)))
+        obstacles = tuple(faults[0]) if all(faults) else ()
+        change = ResourceChange(id_, "continue", new.nodes, obstacles)
         # Its clients follow the addresses that move, and then reach another instance.
         reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
         compared = (*added_nodes(new.nodes, old.nodes), *reached)
@@ -287,9 +284,9 @@ class TakeoverJudge:
             if need.needed & {*map(str.lower, self.leaving)} and need.users & {
                 *map(str.lower, running)
             }:
-                yield unless_intended(reported)
+                yield message_with_ignore_hint(reported)
 
-    def findings_with(self, kind: type[T]) -> Iterator[tuple[Reported, T]]:
+    def findings_with(self, kind: type[FindingData]) -> Iterator[tuple[Reported, FindingData]]:
         """Yields the findings of all nodes that have this kind of data, with that data."""
         for node in self.nodes.values():
             for reported in node.findings:
@@ -300,7 +297,7 @@ class TakeoverJudge:
         """Yields how the configuration of a resource differs between these nodes."""
         for reported, difference in self.findings_with(DifferingSettings):
             if id_ in difference.resources and difference.separates(*names):
-                yield unless_intended(reported)
+                yield message_with_ignore_hint(reported)
 
     def _faults(self, id_: str, name: str) -> Iterator[str]:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping
@@ -366,7 +363,9 @@ class TakeoverJudge:
         return setting_text(self.pacemaker.resources[id_].param("rep_mode")) == "sync"
 
     def stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[str]:
-        for name in (nodes or self.staying) if id_ in self.replications else ():
+        if id_ not in self.replications:
+            return
+        for name in nodes or self.staying:
             if why := self.replications[id_].objection(name):
                 yield f"the replica of '{id_}' on {name} cannot take over: {why}"
 
@@ -377,7 +376,7 @@ def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:
     return bool(need.lines) and not any(test.unchecked and test.lines for test in tests)
 
 
-def unless_intended(reported: Reported) -> str:
+def message_with_ignore_hint(reported: Reported) -> str:
     return (
         f"{reported.finding.message}; if that is intended, ignore {reported.code} in hadoctor.toml"
     )

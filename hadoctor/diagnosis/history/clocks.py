@@ -1,4 +1,7 @@
-"""Puts the logs of all nodes on one clock, and gives each node one name.
+"""Puts the logs of all nodes on one clock.
+
+All members log a new ring, a new version of the CIB or the result of a fencing at the same moment. So
+the difference between their time stamps is the difference between their clocks.
 
 The kinds of events, such as "ring", are defined in facts/logs/messages/."""
 
@@ -11,17 +14,13 @@ from typing import NamedTuple
 
 from hadoctor.diagnosis.history.incident import (
     ROUNDING_ERROR,
-    Line,
     NodeEvent,
-    Skew,
     events_between,
     merge_events,
 )
 from hadoctor.facts.logs.events import Event, NodeLog
+from hadoctor.facts.logs.incidents import Line, Skew
 from hadoctor.host_name import comparable_name
-
-# All members log a new ring, a new version of the CIB or the result of a fencing at the same moment. So the
-# difference between their time stamps is the difference between their clocks.
 
 ZONE_STEP = 900
 """All time zones differ by a multiple of this many seconds."""
@@ -281,8 +280,6 @@ def _median(values: Iterable[float]) -> float:
     ordered = sorted(values)
     return ordered[(len(ordered) - 1) // 2]
 
-
-# Node names. Corosync logs node IDs, Pacemaker logs node names, and syslog logs host names.
 
 _NODE_NAME_FIELDS = {
     "lost": "peer",

@@ -1,7 +1,4 @@
-"""The merged log events from which incidents are built, and the types of `facts/logs/incidents.py`.
-
-All times are seconds since the epoch, on one common clock. The kinds of events and their fields are defined
-in facts/logs/messages/."""
+"""Merges the log events of all nodes, and reads the commands that people ran with sudo."""
 
 from __future__ import annotations
 
@@ -19,8 +16,6 @@ from hadoctor.facts.logs.incidents import Outage as Outage
 from hadoctor.facts.logs.incidents import Skew as Skew
 from hadoctor.facts.logs.incidents import Step as Step
 from hadoctor.facts.logs.incidents import Trigger as Trigger
-
-# Merging the log events of all nodes.
 
 ROUNDING_ERROR = 1.1
 """Seconds by which the time stamps of one message may differ, as some logs have only whole seconds."""
@@ -107,9 +102,6 @@ def _merge_copies(first: Event, second: Event) -> Event:
     # `% 1` is the fraction of a second, which a log with whole seconds lacks.
     time = first.time if first.time % 1 else second.time
     return best._replace(time=time, values={**first.values, **second.values})
-
-
-# The commands that people ran with sudo.
 
 
 class SudoCommand(NamedTuple):

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from hadoctor.collect.logs.hosts import Logs, Period
 from hadoctor.diagnosis.history.clocks import align_clocks, with_cluster_names
-from hadoctor.diagnosis.history.incident import History, Incident, Lead, merge_events, sudo_commands
+from hadoctor.diagnosis.history.incident import merge_events, sudo_commands
 from hadoctor.diagnosis.history.nodes import find_losses, incidents_without_loss
 from hadoctor.diagnosis.history.nodes.splits import EventIndex
 from hadoctor.diagnosis.history.resources import Adviser, IncidentFormatter
@@ -15,11 +15,12 @@ from hadoctor.diagnosis.history.resources.changes import ChangeIndex
 from hadoctor.diagnosis.history.resources.evidence import FailureEvidence, ServiceTimeline
 from hadoctor.diagnosis.history.resources.operations import read_operations, read_plans
 from hadoctor.facts.logs.events import (
-    MAX_UNREAD_LINES,
+    MAX_UNRECOGNISED_LINES,
     NodeLog,
     find_complaints,
     is_unrecognised_error,
 )
+from hadoctor.facts.logs.incidents import History, Incident, Lead
 from hadoctor.facts.logs.unread import trouble_in
 
 _FENCE_DEVICE_WORDS = ("fenc", "stonith", "sbd", "ipmi")
@@ -81,8 +82,6 @@ def _find_incidents(logs: Sequence[NodeLog], complete: bool) -> list[Incident]:
     return [*filter(None, incidents), *incidents_without_loss(index, node_losses)]
 
 
-# Selecting the incidents of a period.
-
 _CAUSE_WINDOW = 120
 """Seconds before an incident in which its cause may have been logged."""
 
@@ -100,8 +99,8 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
 
     Incidents whose evidence was partly skipped are left out. Raises PeriodNotCoveredError if the logs do
     not overlap the period."""
-    # A complaint is a log message that reports a problem. An error that hadoctor does not understand may
-    # stand for any event (`is_unrecognised_error`), so the logs then do not count as complete.
+    # An error that hadoctor does not understand may stand for any event, so the logs then do not count as
+    # complete.
     complaints = (complaint for log in logs.nodes for complaint in find_complaints(log.records))
     full_history = build_history(
         logs.nodes, not logs.has_lost_text and not any(map(is_unrecognised_error, complaints))
@@ -146,18 +145,16 @@ def _find_leads(logs: Sequence[NodeLog], since: float, until: float) -> tuple[Le
         if complaint.first <= until
     ]
     leads.sort(key=lambda lead: (-trouble_in(lead.text), lead))
-    return tuple(dict.fromkeys(leads))[:MAX_UNREAD_LINES]
+    return tuple(dict.fromkeys(leads))[:MAX_UNRECOGNISED_LINES]
 
 
 def _has_complete_logs(incident: Incident, logs: Logs) -> bool:
     """Returns whether the relevant logs of the incident's node were read in full. A skipped part of a log
     must not be mistaken for a silent node."""
-    # `skipped` has the periods that were left out because a log had too many events. `origin` is the log's
-    # file or command.
-    parts = logs.skipped.get(incident.node or "", ())
+    skipped_periods = logs.skipped.get(incident.node or "", ())
     incomplete = {
         part.origin
-        for part in parts
+        for part in skipped_periods
         if part.first <= incident.end and incident.start - _CAUSE_WINDOW <= part.last
     }
     quoted = {

@@ -1,32 +1,55 @@
 """Explains why nodes left the cluster or were fenced, and turns each such loss into an incident.
 
-* `splits` indexes the events, finds the changes of the membership, and decides which nodes dropped out.
-* `absences` collects the events of each absence of a node, and follows the guests of Proxmox VE.
-* `fencing` reads how a node was fenced, and explains the losses that fencing caused.
-* `causes` explains the other losses: crashes, pauses, network failures and shutdowns.
-* `suspects` finds what happened just before a loss, and trouble that did not cost a node.
+* `losses` is the entry point. `event_index` finds events by kind, node and time.
+* `splits` finds the changes of the membership, and decides which nodes dropped out.
+* `absences` collects the events of each absence of a node, and `fencing` those of its fencing.
+* `causes`, `stop_causes` and `fencing_causes` each test for some causes of an absence. `absence_case` has
+  their input and their result. `suspects` finds what happened just before a loss.
+* `absence_incident` makes the incident for one absence, and `proxmox_guests` adds the guests of its node.
+  `common_causes` joins the absences that have one cause.
+* `near_misses` finds trouble that did not cost a node.
 
-The kinds of events, such as "sbd", are defined in facts/logs/messages/. Those
-that begin with "ha-" come from the HA manager of Proxmox VE. "fenced-alive" is Pacemaker's message "We were
-allegedly just fenced", from a node that is still or again running.
+An absence is the period in which a node is out of the cluster. A split is a change of the membership
+in which nodes lose each other.
 
-An absence is the period in which a node is out of the cluster, and its `marks` are the events that show this.
-A split is a change of the membership in which nodes lose each other, and a view is what one node logged about
-a split. A `Step` is one entry in an incident's timeline; it is `decisive` if its log lines show the cause."""
+The kinds of events, such as "sbd", are defined in facts/logs/messages/. Those that begin with "ha-"
+come from the HA manager of Proxmox VE."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, Incident, NodeEvent, Step, Trigger
-from hadoctor.diagnosis.history.nodes import absences, causes, fencing
-from hadoctor.diagnosis.history.nodes.absences import START_KINDS, Absence, find_absences
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent
+from hadoctor.diagnosis.history.nodes.absences import (
+    START_KINDS,
+    Absence,
+    find_absences,
+    guest_migrations,
+    with_guests,
+)
+from hadoctor.diagnosis.history.nodes.causes import (
+    explain_by_last_messages,
+    explain_crash,
+    explain_hang,
+    explain_network_failure,
+    explain_pause,
+    explain_silence,
+    explain_stop_or_death,
+    explain_watchdog_reset,
+    unknown_cause,
+)
 from hadoctor.diagnosis.history.nodes.fencing import (
     AbsenceCase,
     AbsenceCause,
+    explain_controller_exit,
+    explain_failed_stop,
+    explain_ordered_fencing,
+    failure_advice,
     failure_clause,
+    fencing_steps,
     format_delay,
+    read_fencing,
 )
 from hadoctor.diagnosis.history.nodes.splits import (
     FENCING_WINDOW,
@@ -37,20 +60,21 @@ from hadoctor.diagnosis.history.nodes.splits import (
     stated_seconds,
 )
 from hadoctor.diagnosis.history.nodes.suspects import near_misses
+from hadoctor.facts.logs.incidents import Incident, Step, Trigger
 from hadoctor.phrase import listed
 
 _EXPLAINERS = (
-    fencing.explain_ordered_fencing,
-    causes.explain_stop_or_death,
-    causes.explain_crash,
-    causes.explain_pause,
-    causes.explain_network_failure,
-    fencing.explain_failed_stop,
-    causes.explain_watchdog_reset,
-    fencing.explain_controller_exit,
-    causes.explain_hang,
-    causes.explain_by_last_messages,
-    causes.explain_silence,
+    explain_ordered_fencing,
+    explain_stop_or_death,
+    explain_crash,
+    explain_pause,
+    explain_network_failure,
+    explain_failed_stop,
+    explain_watchdog_reset,
+    explain_controller_exit,
+    explain_hang,
+    explain_by_last_messages,
+    explain_silence,
 )
 """The functions that try to explain an absence. The first result that is not None is used."""
 
@@ -75,7 +99,7 @@ class NodeLoss(NamedTuple):
 
 def find_losses(index: EventIndex) -> list[NodeLoss]:
     """Returns all losses of nodes in the logs, each with its incident."""
-    explained = [_explain_absence(index, absence) for absence in find_absences(index)]
+    explained = [explain_absence(index, absence) for absence in find_absences(index)]
     return [_build_loss(item, incident) for item, incident in merge_common_causes(explained)]
 
 
@@ -84,23 +108,23 @@ def incidents_without_loss(index: EventIndex, node_losses: Sequence[NodeLoss]) -
     resource actions are added to these later."""
     return [
         *near_misses(index, [loss.incident for loss in node_losses]),
-        *absences.guest_migrations(index),
+        *guest_migrations(index),
     ]
 
 
-def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
+def explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     """Returns an absence with its cause, and an incident that describes it."""
-    node, record = absence.node, fencing.read_fencing(index, absence)
+    node, record = absence.node, read_fencing(index, absence)
     case = AbsenceCase(index, absence, record, node)
     cause = _find_cause(case)
     if opening := _opening_clause(case, cause):
         # The opening names the node, so the cause is worded again with "it" for the node.
-        case = case._replace(subject="it")
+        case = case._replace(name_or_it="it")
         cause = _find_cause(case)
     steps = [
         *cause.steps,
         *_loss_steps(case, cause),
-        *fencing.fencing_steps(record),
+        *fencing_steps(record),
         *_return_steps(case),
     ]
     steps.sort(key=lambda step: (step.time, step.kind != "command"))
@@ -112,17 +136,15 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     sentence = f"{opening} {cause.conjunction} {cause.text}" if opening else cause.text
     incident = Incident(
         cause.trigger,
-        sentence + fencing.failure_clause(record) + _closing_clause(case, cause),
-        # `node_at_fault` is None if it is unknown, and empty if it is the absent node.
+        sentence + failure_clause(record) + _closing_clause(case, cause),
         None if cause.node_at_fault is None else cause.node_at_fault or node,
         cause.start,
         max([absence.end, *(step.time for step in steps)]),
         tuple(steps),
-        # The questions that the logs cannot answer.
-        unknown=cause.unknown,
+        unknown=cause.open_questions,
         logs_wanted_from=cause.logs_wanted_from,
         advice=(
-            *fencing.failure_advice(record),
+            *failure_advice(record),
             *_fencing_setup_advice(case, cause),
             *cause.advice,
         ),
@@ -131,7 +153,7 @@ def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
         absent=(node,) if _stays_out(case, cause) else (),
     )
     return ExplainedAbsence(
-        case, cause, absences.with_guests(index, absence, incident, _down_by(case, cause))
+        case, cause, with_guests(index, absence, incident, certainly_down_by(case, cause))
     )
 
 
@@ -139,7 +161,7 @@ def _find_cause(case: AbsenceCase) -> AbsenceCause:
     """Returns the first explanation that applies to an absence."""
     return next(
         filter(None, (explanation(case) for explanation in _EXPLAINERS)), None
-    ) or causes.unknown_cause(case)
+    ) or unknown_cause(case)
 
 
 def _opening_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
@@ -185,7 +207,7 @@ def _stays_out(case: AbsenceCase, cause: AbsenceCause) -> bool:
     if cause.trigger is Trigger.CUT_OFF and not alive:
         # A network fault outlasts a restart.
         return not absence.rejoin
-    since = alive.time if alive else _down_by(case, cause)
+    since = alive.time if alive else certainly_down_by(case, cause)
     if cause.trigger in (Trigger.SHUT_DOWN, Trigger.DAEMON_DIED) and not alive:
         # The daemon may have been started again before the other nodes noticed anything.
         since = min(since, absence.marks[0].time)
@@ -195,7 +217,7 @@ def _stays_out(case: AbsenceCase, cause: AbsenceCause) -> bool:
     return bool(alive) or not absence.rejoin
 
 
-def _down_by(case: AbsenceCase, cause: AbsenceCause) -> float:
+def certainly_down_by(case: AbsenceCase, cause: AbsenceCause) -> float:
     """Returns the time by which the node was certainly down."""
     reset = case.absence.first("watchdog-reset", "sbd")
     times = [event.time for event in (case.fencing.success, _find_boot(case)) if event]
@@ -215,7 +237,7 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
     """Returns the loss for an absence, with the period in which the node's services stopped answering."""
     case, cause = explained.case, explained.cause
     absence, decision = case.absence, case.fencing.decision
-    earliest, latest = max(cause.start, case.onset), _down_by(case, cause)
+    earliest, latest = max(cause.start, case.onset), certainly_down_by(case, cause)
     if cause.trigger is Trigger.SHUT_DOWN:
         earliest = latest = absence.marks[0].time
     elif cause.trigger in (Trigger.WENT_SILENT, Trigger.DAEMON_DIED, Trigger.FAILURE):
@@ -231,8 +253,8 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
         min(earliest, latest),
         latest,
         returned.time if returned else None,
-        case.fencing.ordered_at or (cause.start if cause.reason else None),
-        decision.get("cause") if decision else cause.reason,
+        case.fencing.ordered_at or (cause.start if cause.fencing_reason else None),
+        decision.get("cause") if decision else cause.fencing_reason,
         (case.node,) if lost_node_view else (),
     )
 
@@ -246,7 +268,7 @@ def _loss_steps(case: AbsenceCase, cause: AbsenceCause) -> Iterator[Step]:
         split and ordered_at and ordered_at < split.time - ROUNDING_ERROR
     )
     if split and not is_effect:
-        token = split.token
+        token = split.token_event
         if token and token.kind == "token" and cause.trigger is not Trigger.SHUT_DOWN:
             after = (
                 f" after {format_duration(stated_seconds(token))}" if stated_seconds(token) else ""
@@ -318,7 +340,7 @@ def _closing_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
         return "; it was still running when the fencing was reported, and stopped Pacemaker"
     text = f"; it was lost {_count_losses(case)} times" if _count_losses(case) > 1 else ""
     is_alive = cause.trigger in (Trigger.CUT_OFF, Trigger.STOOD_STILL)
-    if is_alive and case.subject == case.node and case.absence.first(*START_KINDS):
+    if is_alive and case.name_or_it == case.node and case.absence.first(*START_KINDS):
         return f"{text}; {case.node} was then reset, probably by fencing"
     # Mention quorum if all the peers that logged the split lost it together with this node.
     views = case.split.views if case.split else ()
@@ -338,7 +360,7 @@ def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     """Returns whether Pacemaker went on without the node, and did not try to fence it."""
     split = case.split
     # If log lines may be missing, the lack of a fencing in them proves nothing.
-    if not case.events.complete:
+    if not case.events.has_all_lines:
         return False
     if not split or case.fencing.ordered_at or cause.trigger is Trigger.SHUT_DOWN:
         return False
@@ -365,8 +387,6 @@ def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[st
     if _is_unfenced(case, cause):
         yield "set up fencing, or enable it: without it, a resource can run on two nodes at once"
 
-
-# Absences with a common cause are one incident: a split, a power cut, or a stop of the whole cluster.
 
 JOINT_SHUTDOWN_WINDOW = 60.0
 """The maximum seconds between the shutdowns of two nodes that count as one incident."""
@@ -481,7 +501,7 @@ def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
 def _describe_split(group: Sequence[ExplainedAbsence], names: str) -> tuple[str, str | None]:
     """Returns the sentence for a network split, and the node on which it probably began, if known."""
     split, nodes = group[0].case.split, {item.case.node for item in group}
-    views = [view for view in (split.views if split else ()) if view.node in nodes]
+    views = [view for view in split.views if view.node in nodes] if split else []
     lost = {node for view in views for node in view.lost}
     if lost & nodes:
         text = f"{names} lost each other on the network while they were running"
@@ -509,7 +529,7 @@ def _describe_consequence(group: Sequence[ExplainedAbsence], fenced: Sequence[st
         if all(item.case.absence.first(*START_KINDS) for item in group):
             return "; all of them were then reset, so they probably fenced each other"
         # That a side kept quorum is known only from the lack of a message.
-        if not group[0].case.events.complete:
+        if not group[0].case.events.has_all_lines:
             return ""
         if any(item.case.fencing.ordered_at for item in group):
             return "; both sides kept quorum and ordered fencing, but the logs show no success"

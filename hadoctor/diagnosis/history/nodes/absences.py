@@ -1,12 +1,8 @@
-"""Finds the absences of nodes, and what happened to their Proxmox VE guests.
+"""Finds the absences of nodes.
 
-An absence lasts from the first sign of trouble with a node until it is a member again. The signs are called
-marks. The kinds of events, such as "sbd", are defined with example lines in facts/logs/messages/.
-Those that begin with "ha-" come from the HA manager of Proxmox VE.
-
-A split is a change of the membership in which nodes lose each other; its `onset` is when the token stopped
-circulating. A `Step` is one entry in an incident's timeline; it is `decisive` if its log lines show the
-cause."""
+An absence lasts from the first sign of trouble with a node until it is a member again. Each such sign
+is an `AbsenceMark`. The kinds of events, such as "sbd", are defined with example lines in
+facts/logs/messages/. Those that begin with "ha-" come from the HA manager of Proxmox VE."""
 
 from __future__ import annotations
 
@@ -15,15 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import (
-    ROUNDING_ERROR,
-    Incident,
-    NodeEvent,
-    Outage,
-    Step,
-    Trigger,
-    events_between,
-)
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, events_between
 from hadoctor.diagnosis.history.nodes.splits import (
     FENCING_WINDOW,
     INF,
@@ -34,6 +22,7 @@ from hadoctor.diagnosis.history.nodes.splits import (
     find_splits,
     rejoin_events,
 )
+from hadoctor.facts.logs.incidents import Incident, Outage, Step, Trigger
 
 STOP_KINDS = (
     "host-stopping",
@@ -161,7 +150,6 @@ def find_absences(index: EventIndex) -> list[Absence]:
                 for attempt in index.find(
                     *FENCE_ATTEMPTS, since=split.time - ROUNDING_ERROR, until=until
                 )
-                # `asker` is the node that requested the fencing.
                 if (attempt.get("asker") or attempt.node) == node
                 and attempt.get("target") not in dropped
             }
@@ -217,7 +205,9 @@ def _restart_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
         running: dict[tuple[str, str], bool] = {}
         for node, log in index.logs.items():
             # A log that is only a selection of lines may lack the stop, so it is skipped.
-            for event in log.events if log.covered_periods else ():
+            if not log.covered_periods:
+                continue
+            for event in log.events:
                 key = (node, event.origin)
                 # "boot" also matches the start of journald, which can be restarted alone. So only the
                 # kernel's line counts as a boot.
@@ -335,7 +325,9 @@ def _is_new_loss(
     # then enough.
     return bool(
         events_between(
-            rejoins, last.time, split.onset if split.token else split.time - SAME_CHANGE_WINDOW
+            rejoins,
+            last.time,
+            split.onset if split.token_event else split.time - SAME_CHANGE_WINDOW,
         )
     )
 
@@ -419,8 +411,6 @@ def _has_started(index: EventIndex, node: str, since: float, until: float) -> bo
     )
 
 
-# The guests that the HA manager of Proxmox VE recovers and moves.
-
 GUEST_RECOVERY_WINDOW = 600.0
 """Seconds within which the HA manager recovers a guest and the guest starts."""
 MIGRATION_REQUEST_WINDOW = 60.0
@@ -445,7 +435,6 @@ def with_guests(
             if event.kind == "guest-stranded" and guest not in outages:
                 steps.append(event.step(f"found no node for '{guest}'"))
             outage = outages.get(guest, Outage(guest, incident.start, down_by, None, node))
-            # `after` is the node on which the guest runs after the outage.
             outages[guest] = outage._replace(after=event.get("to"))
             if event.get("to"):
                 steps.append(event.step(f"moved '{guest}' to {event.get('to')}"))
@@ -501,7 +490,7 @@ def guest_migrations(index: EventIndex) -> Iterator[Incident]:
         yield Incident(
             Trigger.COMMAND,
             f"'{guest}' was moved to {target} because {task.get('user')} requested it"
-            + ("; nothing failed" if index.complete else ""),
+            + ("; nothing failed" if index.has_all_lines else ""),
             task.node,
             task.time,
             steps[-1].time,

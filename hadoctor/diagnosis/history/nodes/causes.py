@@ -1,15 +1,9 @@
-"""Explains why a node was absent.
+"""Explains an absence by a failure of the node or its network: a crash, a pause, a reset or a lost link.
 
-Each `explain_` function tests for one cause, and returns None if the logs do not show it. The surviving
-nodes log much the same for all causes, so the log of the lost node decides.
+Each `explain_` function tests for one cause, and returns None if the logs do not show it. The
+surviving nodes log much the same for all causes, so the log of the lost node decides.
 
-The kinds of events, such as "token", are defined in facts/logs/messages/.
-
-A split is a change of the membership in which nodes lose each other, and a view is what one node logged about
-it. `case.onset` is when the trouble began. In sentences, `case.subject` is the node's name or "it", and
-`case.where` is "on NODE" or "there". A cause's `unknown` lists the questions that the logs leave open, and
-`wanted` the nodes whose missing logs could answer them. A `Step` is one entry in an incident's timeline; it
-is `decisive` if its log lines show the cause."""
+The kinds of events, such as "token", are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 
@@ -17,7 +11,7 @@ from collections.abc import Sequence
 from math import ceil
 
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absences import DEATH_KINDS, STOP_KINDS
 from hadoctor.diagnosis.history.nodes.fencing import AbsenceCase, AbsenceCause, last_line_time
@@ -29,8 +23,8 @@ from hadoctor.diagnosis.history.nodes.splits import (
     format_duration,
     format_nodes,
     stated_seconds,
-    tuple_if_set,
 )
+from hadoctor.facts.logs.incidents import Step, Trigger
 from hadoctor.phrase import listed
 
 _SECOND_LINK_ADVICE = "give corosync a second link, on another switch"
@@ -52,7 +46,7 @@ def explain_crash(case: AbsenceCase) -> AbsenceCause | None:
         min(case.onset + SAME_CHANGE_WINDOW, case.log_end),
     )
     if command := last_command(index.commands(since, until), Effect.RESETS_HOST, node):
-        text = f"{case.subject} went down, just after {command.user} ran '{command.text}'"
+        text = f"{case.name_or_it} went down, just after {command.user} ran '{command.text}'"
         return AbsenceCause(
             Trigger.COMMAND, text, command.time, (command.step(),), down_at=case.onset
         )
@@ -81,7 +75,7 @@ def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
             advice.append(f"'token: {token}' would ride this out, but slows every failover")
     elif stuck:
         start, length = split.onset, format_duration(float(stuck.get("seconds")))
-        text = f"{case.subject} stood still: a CPU was stuck for {length} (soft lockup)"
+        text = f"{case.name_or_it} stood still: a CPU was stuck for {length} (soft lockup)"
         step = stuck.step("a CPU got stuck", decisive=True)
         signs = [sign for sign in signs if sign.kind != stuck.kind]
     else:
@@ -125,28 +119,28 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         steps.append(view.event.step(text + (", and lost quorum" if view.quorum_loss else "")))
     steps = steps or [signs[0].step("waited for the token")]
     steps[-1] = steps[-1]._replace(decisive=True)
-    text = f"{case.subject} was alive but cut off from {format_nodes(peers)} on the network"
+    text = f"{case.name_or_it} was alive but cut off from {format_nodes(peers)} on the network"
     unknown = ["whether a cable, a switch or a filter dropped the packets, and in which direction"]
     advice, blamed = [_SECOND_LINK_ADVICE], ""
     if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
         advice = [f"all links failed together: check what they share on {node} (firewall, card)"]
     without_logs = [peer for peer in peers if not index.covers(peer, split.time)]
     if without_logs == peers and view:
-        text = f"{case.subject} lost contact with {format_nodes(peers)}"
+        text = f"{case.name_or_it} lost contact with {format_nodes(peers)}"
         unknown = ["whether the network or the other side failed"]
     if view and view.quorum_loss:
         vote = _qdevice_steps(case, view.quorum_loss)
         steps += vote
         if vote:
             text += f", and {vote[0].text}"
-        elif case.subject == node or case.is_self_fenced:
+        elif case.name_or_it == node or case.is_self_fenced:
             text += ", and lost quorum"
     if is_fence_race:
         if not without_logs and not case.fencing.success:
             text = f"{node} and {peers[0]} lost each other on the network while both were running"
         unknown = ["whose connection failed, and whether clients could reach the other node"]
         advice.append("add a quorum device, so that the node that still has a network wins")
-    noticed = split.token.time if split.token else split.time
+    noticed = split.token_event.time if split.token_event else split.time
     start = split.onset
     if suspect := suspects.find_network_suspect(
         index, [node, *peers] if is_fence_race else [node], start, noticed
@@ -155,20 +149,21 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         steps += suspect.steps
         start, blamed = min(start, suspect.steps[0].time), suspect.node if is_fence_race else ""
         unknown = ["whether this was the cause: only the timing links it to the loss"]
-        advice = list(tuple_if_set(suspect.advice)) or advice
+        if suspect.advice:
+            advice = [suspect.advice]
     else:
-        if split.token:
+        if split.token_event:
             steps.append(Step(start, node, "onset", "was cut off at about this time", ()))
         load = suspects.overload_steps(index, node, split.onset, noticed)
         steps += load
         text += ", after packet loss" if any(step.kind == "retransmits" for step in load) else ""
-    wanted = (
+    logs_wanted_from = (
         tuple(filter(index.is_real_name, without_logs))
         if without_logs == peers and not suspect
         else ()
     )
     cause = AbsenceCause(
-        Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), wanted
+        Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), logs_wanted_from
     )
     # With only this node's log, its peers may just as well have failed. A suspect on this node, or its
     # reset, would show that the fault was here.
@@ -200,14 +195,21 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
     # The poison pill is the fencing request that another node wrote to this node's slot on the SBD disk.
     if poison_pill := case.absence.first("sbd"):
         text = f"{poison_pill.get('by')} wrote a request to its SBD disk"
-        wanted = (
+        logs_wanted_from = (
             ()
             if index.covers(poison_pill.get("by"), poison_pill.time)
             else (poison_pill.get("by"),)
         )
         unknown = ("why the fencing was ordered",)
         return AbsenceCause(
-            Trigger.UNKNOWN, text, poison_pill.time, (), unknown, (), wanted, conjunction="after"
+            Trigger.UNKNOWN,
+            text,
+            poison_pill.time,
+            (),
+            unknown,
+            (),
+            logs_wanted_from,
+            conjunction="after",
         )
     signs = index.find(
         "watchdog-warning", "watchdog-reset", on=node, since=since, until=case.log_end
@@ -223,7 +225,7 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
             Trigger.CRASHED, text, disk.time, steps, ("why the disk failed",), advice
         )
     probably = "" if last.kind == "watchdog-reset" else "probably "
-    text = f"{case.subject} was {probably}reset by its watchdog"
+    text = f"{case.name_or_it} was {probably}reset by its watchdog"
     signs_of_load = suspects.overload_steps(index, node, last.time, last.time)
     step = signs[0].step("the watchdog was no longer updated", decisive=True)
     unknown = ("why the watchdog was no longer updated",)
@@ -245,13 +247,13 @@ def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
     split = case.split
     if not split or not case.restart:
         return None
-    origins = case.events.origins(case.node, "corosync", "ring", "pacemakerd")
+    origins = case.events.logs_with(case.node, "corosync", "ring", "pacemakerd")
     # Use the logs that corosync or Pacemaker write to, preferably those that also show the boots.
-    last = last_line_time(case, origins & case.events.origins(case.node, "boot") or origins)
-    has_corosync_log = split.token and case.events.origins(case.node, "corosync", "ring")
+    last = last_line_time(case, origins & case.events.logs_with(case.node, "boot") or origins)
+    has_corosync_log = split.token_event and case.events.logs_with(case.node, "corosync", "ring")
     # A working corosync would have logged the loss when its peers did: at the token timeout or, if only
     # Pacemaker's log is available, at the new ring. Any later line shows that the node was still running.
-    loss_due_at = split.token.time if split.token and has_corosync_log else split.time
+    loss_due_at = split.token_event.time if split.token_event and has_corosync_log else split.time
     if last is None or last < loss_due_at + ROUNDING_ERROR:
         return None
     text = f"corosync {case.where} probably stood still: the node was running, but did not respond"
@@ -281,11 +283,17 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
         (("token",), Trigger.CUT_OFF, "lost contact with another node"),
     ):
         if sign := case.events.first(*kinds, on=case.node, since=since, until=until):
-            text = f"{case.subject} {description}"
+            text = f"{case.name_or_it} {description}"
             steps, unknown = (sign.step(description, decisive=True),), ("who or what reset it",)
-            wanted = tuple(sorted(case.events.peers(case.node) - case.events.logs.keys()))
+            logs_wanted_from = tuple(sorted(case.events.peers(case.node) - case.events.logs.keys()))
             return AbsenceCause(
-                trigger, text, sign.time - stated_seconds(sign), steps, unknown, (), wanted
+                trigger,
+                text,
+                sign.time - stated_seconds(sign),
+                steps,
+                unknown,
+                (),
+                logs_wanted_from,
             )
     return None
 
@@ -301,19 +309,19 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
         return None
     # A message about the token dates the stop. Without one, the node's last line does, unless the peers
     # noticed the loss before it or more than a minute later.
-    onset_known = case.split and case.split.token
+    onset_known = case.split and case.split.token_event
     start = case.onset if onset_known or last is None else last
     if case.split and not onset_known and last is not None:
         start = last if case.split.time - 60 < last < case.split.time else case.onset
     signs = suspects.overload_steps(case.events, node, start, case.log_end)
-    text = f"{case.subject} stopped responding, and its log ends without a reason"
+    text = f"{case.name_or_it} stopped responding, and its log ends without a reason"
     possibilities = (
         "a power loss, a kernel panic, a frozen machine or corosync, and a reset from outside"
     )
     if last is None:
-        text = f"{case.subject} stopped responding, and its log shows no reason"
-    if not case.split and case.subject == node:
-        text = f"{case.subject} started again, but its log shows no shutdown and no reason"
+        text = f"{case.name_or_it} stopped responding, and its log shows no reason"
+    if not case.split and case.name_or_it == node:
+        text = f"{case.name_or_it} started again, but its log shows no shutdown and no reason"
     if restart and restart.kind != "boot":
         possibilities = f"without a boot in the logs, a killed daemon, {possibilities}"
     unknown = [f"why it stopped: {possibilities} look alike"]
@@ -375,25 +383,32 @@ def _fencing_follows_loss(case: AbsenceCase) -> bool:
 
 def unknown_cause(case: AbsenceCase) -> AbsenceCause:
     """Returns what can be said about an absence whose cause the logs do not show."""
-    fencing, split, wanted = case.fencing, case.split, case.missing_logs
+    fencing, split, logs_wanted_from = case.fencing, case.split, case.missing_logs
     if fencing.success and not _fencing_follows_loss(case):
         # Nothing shows that the loss came before the fencing, so it may be the effect of the fencing.
         requester = () if fencing.requester in ("", *case.events.logs) else (fencing.requester,)
         text, start = "a reason that these logs do not show", min(case.onset, case.absence.end)
         unknown: tuple[str, ...] = ("whether it failed first, or left because it was fenced",)
         return AbsenceCause(
-            Trigger.UNKNOWN, text, start, (), unknown, (), (*wanted, *requester), conjunction="for"
+            Trigger.UNKNOWN,
+            text,
+            start,
+            (),
+            unknown,
+            (),
+            (*logs_wanted_from, *requester),
+            conjunction="for",
         )
     stated_reason = fencing.decision.get("cause") if fencing.decision else ""
     # "absent" is the scheduler's reason that the node "is no longer part of the cluster", which explains
     # nothing.
     if stated_reason and not split and not fencing.reason_field("absent"):
-        text = f'the scheduler declared {case.subject} unclean: "{stated_reason.removeprefix("because ")}"'
-        return AbsenceCause(Trigger.UNKNOWN, text, case.onset, logs_wanted_from=wanted)
-    text = f"{case.subject} dropped out of the cluster; these logs do not show why"
+        text = f'the scheduler declared {case.name_or_it} unclean: "{stated_reason.removeprefix("because ")}"'
+        return AbsenceCause(Trigger.UNKNOWN, text, case.onset, logs_wanted_from=logs_wanted_from)
+    text = f"{case.name_or_it} dropped out of the cluster; these logs do not show why"
     unknown = (f"whether {case.node} crashed, stood still or was cut off",)
     observers = sorted({view.node for view in split.views}) if split else []
-    if observers and case.subject == case.node:
+    if observers and case.name_or_it == case.node:
         text = f"{listed(observers)} lost contact with {case.node}; these logs do not show why"
     # Without a majority, either side may be the one that failed.
     is_pair = len(observers) == 1 and case.events.peers(observers[0]) == {case.node}
@@ -403,7 +418,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         and (is_pair or all(view.quorum_loss for view in split.views))
     )
     cause = AbsenceCause(
-        Trigger.UNKNOWN, text, case.onset, (), unknown, (), wanted, conjunction="after"
+        Trigger.UNKNOWN, text, case.onset, (), unknown, (), logs_wanted_from, conjunction="after"
     )
     return (
         cause._replace(node_at_fault=None)
@@ -411,8 +426,6 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         else cause
     )
 
-
-# Cluster software that was stopped, or that died.
 
 _CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
 """The signals that mean a crash and not a kill, by number and by name."""
@@ -451,7 +464,7 @@ def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
     if first:
         return _describe_death(case, _root_death(case.early_events(*DEATH_KINDS)), first)
     if case.split and case.split.orderly:
-        text = f"{case.subject} left the cluster in an orderly way"
+        text = f"{case.name_or_it} left the cluster in an orderly way"
         unknown = (f"who or what stopped corosync on {case.node}",)
         return AbsenceCause(
             Trigger.SHUT_DOWN,
@@ -497,7 +510,7 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
         advice = "stop Pacemaker before corosync"
     elif host_stop or (restart and restart.kind == "boot" and not case.fencing.success):
         powered_off = host_stop and host_stop.get("how") not in ("", "rebooting")
-        text = f"{case.subject} was {'rebooted' if restart and not powered_off else 'shut down'}"
+        text = f"{case.name_or_it} was {'rebooted' if restart and not powered_off else 'shut down'}"
     else:
         # Pacemaker alone was stopped, unless the node also left corosync's ring.
         software = "Pacemaker"
@@ -508,7 +521,7 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
         text = f"{software} {case.where} was {'restarted' if restarted_soon else 'stopped'}"
     text += (
         " in an orderly way"
-        if case.subject == node and not case.early_events("corosync-lost")
+        if case.name_or_it == node and not case.early_events("corosync-lost")
         else ""
     )
     beginning = host_stop or absence.first("pacemaker-stopping") or first
@@ -531,10 +544,12 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     steps[0] = steps[0]._replace(decisive=True)
     advised = () if absence.first("ha-shutdown") else (advice,)
     start = min(step.time for step in steps)
-    wanted = case.missing_logs if unknown and beginning.node != node else ()
+    logs_wanted_from = case.missing_logs if unknown and beginning.node != node else ()
     if beginning.kind != "corosync-ending" and (ending := absence.first("corosync-ending")):
         steps.append(ending.step("corosync stopped"))
-    cause = AbsenceCause(Trigger.SHUT_DOWN, text, start, tuple(steps), unknown, advised, wanted)
+    cause = AbsenceCause(
+        Trigger.SHUT_DOWN, text, start, tuple(steps), unknown, advised, logs_wanted_from
+    )
     return cause if case.early_events("corosync-lost") else cause._replace(conjunction="after")
 
 
@@ -581,5 +596,10 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
         steps.append(command.step())
     start = min(first.time, *(step.time for step in steps))
     return AbsenceCause(
-        Trigger.DAEMON_DIED, text, start, tuple(steps), tuple_if_set(unknown), tuple_if_set(advice)
+        Trigger.DAEMON_DIED,
+        text,
+        start,
+        tuple(steps),
+        (unknown,) if unknown else (),
+        (advice,) if advice else (),
     )

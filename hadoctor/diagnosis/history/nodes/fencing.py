@@ -1,10 +1,6 @@
 """Reads the fencing of a node from the logs: who requested it, why, and with what result.
 
-Also defines the input and the result of the functions that explain an absence, and has those functions for
-which fencing is the cause. The kinds of events and their fields are defined in facts/logs/messages/.
-
-An absence is the period in which a node is out of the cluster, and its `marks` are the events that show this.
-A `Step` is one entry in an incident's timeline; it is `decisive` if its log lines show the cause."""
+The kinds of events and their fields are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 
@@ -13,7 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absences import (
     FENCE_ATTEMPTS,
@@ -31,6 +27,7 @@ from hadoctor.diagnosis.history.nodes.splits import (
     Split,
     format_duration,
 )
+from hadoctor.facts.logs.incidents import Step, Trigger
 
 CONTROLLER_CLIENTS = ("pacemaker-controld", "crmd", "")
 """The clients of the fencer that act for the scheduler. The empty name is for messages that name no
@@ -232,28 +229,25 @@ def _failure_reason(record: FencingRecord) -> str:
     )
 
 
-# The input and the result of the functions that explain an absence.
-
-
 class AbsenceCause(NamedTuple):
-    """The cause of an absence. `unknown` has the questions that the logs cannot answer, and
-    `logs_wanted_from` the nodes whose missing logs would answer them."""
+    """The cause of an absence, as far as the logs show it."""
 
     trigger: Trigger
     text: str
-    """A clause that describes the cause, and refers to the node as `AbsenceCase.subject`."""
+    """A clause that describes the cause, and refers to the node as `AbsenceCase.name_or_it`."""
     start: float
     steps: tuple[Step, ...] = ()
-    unknown: tuple[str, ...] = ()
+    open_questions: tuple[str, ...] = ()
     advice: tuple[str, ...] = ()
     logs_wanted_from: tuple[str, ...] = ()
+    """The nodes whose missing logs would answer the open questions."""
     down_at: float | None = None
     """The time from which the node was certainly down."""
     node_at_fault: str | None = ""
     """The node at fault. An empty string means the absent node, and None means that it is unknown."""
     conjunction: str = "because"
     """The word that joins `text` to "node1 was fenced"."""
-    reason: str = ""
+    fencing_reason: str = ""
     """The scheduler's probable reason for the fencing, if the log of the DC is missing."""
     suspect: suspects.NetworkSuspect | None = None
     """The action or event that probably caused a network failure."""
@@ -265,7 +259,7 @@ class AbsenceCase(NamedTuple):
     events: EventIndex
     absence: Absence
     fencing: FencingRecord
-    subject: str
+    name_or_it: str
     """How a clause refers to the node: by name, or as "it" if the sentence has already named it."""
 
     @property
@@ -275,7 +269,7 @@ class AbsenceCase(NamedTuple):
     @property
     def where(self) -> str:
         """Returns "on node1", or "there" if the sentence has already named the node."""
-        return f"on {self.node}" if self.subject == self.node else "there"
+        return f"on {self.node}" if self.name_or_it == self.node else "there"
 
     @property
     def split(self) -> Split | None:
@@ -351,8 +345,6 @@ def last_line_time(case: AbsenceCase, origins: set[str] | None = None) -> float 
     return case.events.last_line_before(case.node, until, origins)
 
 
-# Fencing that was not a reaction to a lost node. The loss of the node is then its effect.
-
 _STOP_TO_RESET = 60.0
 """Seconds from a failed stop to the end of the log, if the node is fenced for it."""
 
@@ -368,7 +360,7 @@ def explain_ordered_fencing(case: AbsenceCase) -> AbsenceCause | None:
         if not split or time < split.time - ROUNDING_ERROR:
             return AbsenceCause(Trigger.FAILURE, f"'{resource}' failed {case.where}", time)
     elif fencing.reason_field("unseen"):
-        text = f"{case.subject} was missing when the cluster started"
+        text = f"{case.name_or_it} was missing when the cluster started"
         advice = (f"start all nodes together, or find out why {node} did not join",)
         return AbsenceCause(Trigger.UNKNOWN, text, time, (), (f"why {node} was missing",), advice)
     elif fencing.reason_field("attribute"):
@@ -398,9 +390,11 @@ def _describe_request(case: AbsenceCase, time: float, text: str) -> AbsenceCause
     ):
         text = f"{command.user} ran '{command.text}' on {command.node}"
         return AbsenceCause(Trigger.COMMAND, text, command.time, (command.step(),))
-    wanted = () if requester in ("", *case.events.logs) else (requester,)
+    logs_wanted_from = () if requester in ("", *case.events.logs) else (requester,)
     unknown = ("which person or program was behind the request",)
-    return AbsenceCause(Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), wanted)
+    return AbsenceCause(
+        Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), logs_wanted_from
+    )
 
 
 def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
@@ -409,7 +403,7 @@ def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
     if not case.fencing.reason_field("controller") or case.fencing.ordered_at is None:
         return None
     text = f"Pacemaker's controller {case.where} ended unexpectedly"
-    wanted = () if case.node in case.events.logs else (case.node,)
+    logs_wanted_from = () if case.node in case.events.logs else (case.node,)
     return AbsenceCause(
         Trigger.DAEMON_DIED,
         text,
@@ -417,7 +411,7 @@ def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
         (),
         ("why the controller ended",),
         (),
-        wanted,
+        logs_wanted_from,
     )
 
 
@@ -438,5 +432,5 @@ def explain_failed_stop(case: AbsenceCase) -> AbsenceCause | None:
             cause = AbsenceCause(
                 Trigger.FAILURE, text, failure.time, (step,), conjunction="probably because"
             )
-            return cause._replace(reason=f"{resource} failed there")
+            return cause._replace(fencing_reason=f"{resource} failed there")
     return None

@@ -1,8 +1,10 @@
-"""Indexes the log events, and finds the splits in them.
+"""Finds the splits in the logs, and decides which nodes dropped out in each.
 
-A split is a change of the membership in which nodes lose each other. The kinds of events are defined in
-facts/logs/messages/. For example, "ring" is corosync's message about a new
-membership, and "lost" and "joined" are Pacemaker's messages about one peer."""
+A split is a change of the membership in which nodes lose each other. Each side logs that the other
+side left, but only one side is the cluster.
+
+The kinds of events are defined in facts/logs/messages/. For example, "ring" is corosync's message
+about a new membership, and "lost" and "joined" are Pacemaker's messages about one peer."""
 
 from __future__ import annotations
 
@@ -36,7 +38,7 @@ class EventIndex:
     A stretch is a period in which a log has lines of any kind. Between two stretches the log is silent."""
 
     def __init__(self, logs: Sequence[NodeLog], complete: bool = True) -> None:
-        self.complete = complete
+        self.has_all_lines = complete
         """Whether the lack of an event shows that it did not happen."""
         self.logs = {log.node: log for log in logs}
         self.resources: set[str] = set()
@@ -99,7 +101,7 @@ class EventIndex:
         """Returns the node names for a space-separated list of node IDs."""
         return [self._names.get(number) or placeholder_name(number) for number in ids.split()]
 
-    def origins(self, node: str, *kinds: str) -> set[str]:
+    def logs_with(self, node: str, *kinds: str) -> set[str]:
         """Returns the names of the logs of a node that have events of these kinds."""
         return {origin for kind in kinds for origin in self._origins.get((node, kind), ())}
 
@@ -152,8 +154,6 @@ class EventIndex:
         return set(self._names.values()) - {node}
 
 
-# Finding the splits. Each side of a split logs that the other side left, but only one side is the cluster.
-
 SAME_CHANGE_WINDOW = 5.0
 """Seconds within which the nodes log the same change of the membership."""
 QDEVICE_WAIT = 35.0
@@ -188,8 +188,8 @@ class Split(NamedTuple):
 
     views: tuple[SplitView, ...]
     onset: float
-    """When the token stopped circulating. It is an estimate if `token` is None."""
-    token: NodeEvent | None
+    """When the token stopped circulating. It is an estimate if `token_event` is None."""
+    token_event: NodeEvent | None
     """The message about the lost or late token, if there is one."""
     orderly: bool
     """Whether corosync on the lost nodes announced that it was leaving."""
@@ -276,7 +276,7 @@ def _find_views(index: EventIndex) -> Iterator[SplitView]:
                 views[-1] = SplitView(main_event, frozenset(filter(index.is_real_name, all_lost)))
             elif lost:
                 views.append(SplitView(event, lost))
-        uses_qdevice = index.origins(node, "qdevice-asked", "qdevice-lost")
+        uses_qdevice = index.logs_with(node, "qdevice-asked", "qdevice-lost")
         for view, next_view_at in zip(
             views, [*(view.event.time for view in views[1:]), INF], strict=False
         ):
@@ -404,7 +404,10 @@ def find_pause(index: EventIndex, node: str, split: Split) -> NodeEvent | None:
         <= min(split.time, split.onset + SAME_CHANGE_WINDOW + DEFAULT_DETECTION_TIME)
         # A pause of less than 70 % of the token timeout cannot explain the loss. If no message gives that
         # timeout, any pause counts.
-        and (not split.token or stated_seconds(event) >= 0.7 * (split.token.time - split.onset))
+        and (
+            not split.token_event
+            or stated_seconds(event) >= 0.7 * (split.token_event.time - split.onset)
+        )
     ]
     return max(pauses, key=stated_seconds, default=None)
 
@@ -460,9 +463,6 @@ def _lost_fence_race(index: EventIndex, node: str, split: Split) -> bool:
     )
 
 
-# Helpers for the sentences about nodes.
-
-
 def format_duration(seconds: float) -> str:
     if seconds >= 180:
         return f"{seconds / 60:.0f} min"
@@ -477,8 +477,3 @@ def format_nodes(nodes: Sequence[str]) -> str:
         if node.startswith(placeholder_name(""))
     ]
     return f"the nodes with IDs {listed(ids)}" if len(ids) == len(nodes) > 1 else listed(nodes)
-
-
-def tuple_if_set(text: str) -> tuple[str, ...]:
-    """Returns `(text,)`, or an empty tuple if the text is empty."""
-    return (text,) if text else ()

@@ -1,7 +1,5 @@
-"""Finds what happened just before a node was lost, such as a command or a firewall reload. Only the timing
-links these suspects to the loss.
-
-Also finds near misses: trouble with the token, a link or the quorum device in which no node was lost.
+"""Finds what happened just before a node was lost, such as a command or a firewall reload. Only the
+timing links these suspects to the loss.
 
 The kinds of events, such as "nic-down", are defined in facts/logs/messages/."""
 
@@ -13,7 +11,7 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, effects_of_command, last_command
-from hadoctor.diagnosis.history.incident import Incident, NodeEvent, Step, SudoCommand, Trigger
+from hadoctor.diagnosis.history.incident import NodeEvent, SudoCommand
 from hadoctor.diagnosis.history.nodes.absences import FLAPPING_WINDOW, START_KINDS
 from hadoctor.diagnosis.history.nodes.splits import (
     INF,
@@ -23,6 +21,7 @@ from hadoctor.diagnosis.history.nodes.splits import (
     format_duration,
     stated_seconds,
 )
+from hadoctor.facts.logs.incidents import Incident, Step, Trigger
 from hadoctor.phrase import listed
 
 OVERLOAD_WINDOW = 120.0
@@ -130,8 +129,6 @@ def _describe_overload(event: NodeEvent) -> str:
     }[event.kind]
 
 
-# Near misses.
-
 NEAR_MISS_GAP = 600.0
 """Seconds without trouble that end an incident."""
 _NEAR_MISS_KINDS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
@@ -175,7 +172,7 @@ def _is_routine(index: EventIndex, sign: NodeEvent) -> bool:
             )
         )
     # A link is expected to go down if its peer left the ring in the last 30 seconds (a quarter of
-    # FLAPPING_WINDOW). `left` has the IDs of the nodes that left.
+    # FLAPPING_WINDOW).
     rings = index.find("ring", on=sign.node, since=sign.time - FLAPPING_WINDOW / 4, until=sign.time)
     return sign.kind == "link" and any(sign.get("id") in ring.get("left").split() for ring in rings)
 
@@ -244,11 +241,10 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
     outcome = "no node was lost"
     no_new_ring = not index.find("ring", since=main_sign.time, until=end + MAX_DETECTION_TIME)
     # If no new ring follows, no node was lost. But a lost token should lead to one, so the log may end too
-    # early. And saved facts and pasted text have only some of the lines (no `covered_periods`), so their
+    # early. And saved facts and pasted text have only some of the lines, so their
     # silence proves nothing.
     may_end_early = main_sign.kind == "token" or not index.logs[main_sign.node].covered_periods
-    # `index.complete` is false if log lines may be missing or were not understood.
-    if not index.complete or (no_new_ring and may_end_early):
+    if not index.has_all_lines or (no_new_ring and may_end_early):
         outcome = "the logs do not show what followed"
     if minority := next((sign for sign in signs if sign.kind == "minority"), None):
         outcome = f"{minority.node} lost quorum"

@@ -1,10 +1,11 @@
 """Explains why resources failed, stopped or moved, and describes that as incidents with advice.
 
-* `operations` reads what the scheduler planned, and which operations the nodes ran.
-* `changes` reads the changes that make the scheduler move healthy resources.
-* `chains` links all these with the losses of nodes. Each chain becomes one incident.
-* `evidence` finds what was logged just before a failure, and calculates the outages.
-* `steps` builds the timeline of a chain, and the phrases for its summary.
+* `operations` reads which operations the nodes ran, and `plans` what the scheduler planned.
+* `changes` reads the changes that make the scheduler move healthy resources, and `change_index` finds the
+  one behind a plan.
+* `chains` links all these with the losses of nodes, and `incidents` turns each chain into an incident.
+* `evidence` finds what was logged just before a failure, and `outages` how long services were down.
+* `steps` builds the timeline of a chain, `phrases` words its summary, and `advice` says what to do.
 
 The kinds of events, such as "too-active", are defined in facts/logs/messages/pacemaker.txt."""
 
@@ -15,10 +16,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from hadoctor.command import Command, sh
-from hadoctor.diagnosis.history.incident import Incident, Outage, Trigger
 from hadoctor.diagnosis.history.nodes import NodeLoss
 from hadoctor.diagnosis.history.nodes.splits import format_duration
-from hadoctor.diagnosis.history.resources import steps
 from hadoctor.diagnosis.history.resources.chains import CausalChain
 from hadoctor.diagnosis.history.resources.changes import (
     LONG_DELAY,
@@ -33,10 +32,17 @@ from hadoctor.diagnosis.history.resources.evidence import (
     may_have_hung,
 )
 from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, LoggedOperation
-from hadoctor.diagnosis.history.resources.steps import find_threshold_ban, steps_of_chain
+from hadoctor.diagnosis.history.resources.steps import (
+    describe_change,
+    describe_effect,
+    describe_failure,
+    find_threshold_ban,
+    steps_of_chain,
+)
 from hadoctor.facts.logs.catalogue import explain_message
 from hadoctor.facts.logs.events import quote_line, shorten_and_mask
 from hadoctor.facts.logs.failures import advice_for_service_error
+from hadoctor.facts.logs.incidents import Incident, Outage, Trigger
 from hadoctor.phrase import listed, quoted
 
 _MANUAL_CHANGES = (
@@ -58,12 +64,12 @@ class IncidentFormatter:
     groups: dict[str, str]
     """The group or clone of each resource, where the logs name it."""
     nodes_with_logs: frozenset[str]
-    complete: bool
+    logs_are_complete: bool
     """Whether the logs are complete, so that a failure that they do not show did not happen."""
 
     def to_incident(self, chain: CausalChain) -> Incident | None:
         """Returns the incident for a chain, or None if nothing failed and its plans had no effect."""
-        root, effect = chain.root, steps.describe_effect(chain, self.services)
+        root, effect = chain.root, describe_effect(chain, self.services)
         if not (chain.losses or chain.failures or effect):
             return None
         timeline = steps_of_chain(chain, self.services, self.failure_evidence)
@@ -79,17 +85,16 @@ class IncidentFormatter:
         elif isinstance(root, LoggedOperation):
             incident = self._incident_of_failure(root, chain, effect)
         elif root:
-            incident = _incident_of_change(root, chain, effect, self.complete)
+            incident = _incident_of_change(root, chain, effect, self.logs_are_complete)
         else:
-            incident = _unexplained_incident(chain, effect, self.complete)
+            incident = _unexplained_incident(chain, effect, self.logs_are_complete)
         if not isinstance(root, NodeLoss | LoggedOperation):
             incident = _with_later_failures(incident, chain)
         losses = [loss.incident for loss in chain.losses]
         unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
         if unknown_outages:
             unknown.append(f"the outage of {quoted(unknown_outages)}: the log of the DC is missing")
-        # `dc_event` is the DC's log line that announced a plan; None if the plan is only inferred.
-        unfinished = any(plan.dc_event and not plan.finished_at for plan in chain.plans[-1:])
+        unfinished = any(plan.dc_announcement and not plan.finished_at for plan in chain.plans[-1:])
         if unfinished and any(outage.end is None for outage in outages):
             unknown.append("how it ended: the logs stop during the recovery")
         advice = [*self.adviser.advice(chain)]
@@ -137,8 +142,6 @@ class IncidentFormatter:
             )
         cause += f" ({count_on_node} times)" if count_on_node > 1 else ""
         cause += f", and then on {listed(other_nodes)}" if other_nodes else ""
-        # A clue is something that happened on the host just before the failure, such as an OOM kill. It has a
-        # `cause_text` only if it shows what brought the service down.
         clues = [clue for clue in self.failure_evidence.preceding_events(first) if clue.cause_text]
         if clues:
             cause += f", probably because {clues[0].cause_text}"
@@ -177,7 +180,6 @@ def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
     for long. Otherwise the effect would read like an ordinary move."""
     failed_starts = {failure.resource for failure in chain.failures if failure.task == "start"}
     lengths = (
-        # An outage began at some time between its `earliest` and its `latest`.
         outage.end - outage.latest
         for outage in outages
         if outage.end and outage.resource in failed_starts
@@ -187,7 +189,7 @@ def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
 
 
 def _failure_with_reason(operation: LoggedOperation) -> str:
-    text, reason = steps.describe_failure(operation), operation.best_reason
+    text, reason = describe_failure(operation), operation.best_reason
     if operation.stopped_by_hand:
         return f"{text}: someone had stopped it outside the cluster, and it did not crash"
     return f"{text}: {quote_line(shorten_and_mask(reason))}" if reason else text
@@ -235,13 +237,11 @@ def _with_later_failures(incident: Incident, chain: CausalChain) -> Incident:
 
 
 def _because_clause(change: LoggedChange) -> str:
-    return (
-        f"{'' if change.is_certain_cause else ', probably'} because {steps.describe_change(change)}"
-    )
+    return f"{'' if change.is_certain_cause else ', probably'} because {describe_change(change)}"
 
 
 def _incident_of_change(
-    change: LoggedChange, chain: CausalChain, effect: str, complete: bool
+    change: LoggedChange, chain: CausalChain, effect: str, logs_are_complete: bool
 ) -> Incident:
     """Returns the incident, still without steps, for a chain that began with a change."""
     standby = standby_node(change, chain)
@@ -249,7 +249,7 @@ def _incident_of_change(
         change = change._replace(text=f"put {standby} on standby")
     cause = (effect or _DEFAULT_EFFECT) + _because_clause(change)
     by_person = change.command or change.kind in _MANUAL_CHANGES or "standby" in change.names
-    if complete and by_person and not chain.failures:
+    if logs_are_complete and by_person and not chain.failures:
         cause += "; nothing failed"
     start = change.command.time if change.command else change.time
     node = standby or (change.command.node if change.command else change.node)
@@ -257,7 +257,7 @@ def _incident_of_change(
     return Incident(trigger, cause, node or None, start, start, ())
 
 
-def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> Incident:
+def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bool) -> Incident:
     """Returns the incident for a chain without a known trigger. Only the scheduler's own messages can hint
     at the cause."""
     plan = chain.plans[0]
@@ -287,11 +287,10 @@ def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> In
             return incident._replace(trigger=Trigger.COMMAND, cause=cause, unknown=unknown)
         if action.due_to == "no quorum":
             return incident._replace(cause=f"{effect} because the cluster had no quorum")
-    if plan.dc_event:
-        where = (
-            f"pacemaker.log on {plan.dc_event.node} shows whether someone changed the configuration"
-        )
-        no_failure = "nothing failed, and " if complete and not chain.failures else ""
+    if plan.dc_announcement:
+        dc = plan.dc_announcement.node
+        where = f"pacemaker.log on {dc} shows whether someone changed the configuration"
+        no_failure = "nothing failed, and " if logs_are_complete and not chain.failures else ""
         return incident._replace(
             cause=f"{effect}; {no_failure}these logs do not show who or what requested it",
             unknown=(f"why Pacemaker did this: {where}",),
@@ -301,8 +300,6 @@ def _unexplained_incident(chain: CausalChain, effect: str, complete: bool) -> In
         unknown=("why Pacemaker did this: the reason is in the log of the DC",),
     )
 
-
-# Advice after a failure or a change, and the questions that the logs leave open.
 
 _STICKINESS_ADVICE = (
     "to keep resources where they are, set resource-stickiness above their location scores"
@@ -362,9 +359,9 @@ class Adviser:
             # The service itself has logged why it failed, so no question is open.
             elif root.explaining_line and root.explaining_line.get("by_service"):
                 pass
-            elif root.failure == TIMED_OUT:
+            elif root.failure_text == TIMED_OUT:
                 yield f"why '{root.resource}' did not answer"
-            elif root.failure == NOT_RUNNING:
+            elif root.failure_text == NOT_RUNNING:
                 yield f"why '{root.resource}' was gone: it may have crashed, or someone stopped or removed it"
             elif not agent_message:
                 yield f"why '{root.resource}' failed: these logs have no message from its agent"
@@ -383,22 +380,20 @@ class Adviser:
 
     def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
         agent_message = self.failure_evidence.agent_error(failure)
-        # `explaining_line` is the log line that best explains the failure. Its value "logged" is the text of
-        # that line, and "by_service" is set if the service wrote it, rather than its agent.
         logged = failure.explaining_line
-        own_error = logged.get("logged") if logged and logged.get("by_service") else ""
+        service_error = logged.get("logged") if logged and logged.get("by_service") else ""
         said = (
             failure.reason,
             logged and logged.get("logged"),
             agent_message and agent_message.get("text"),
         )
-        texts = [own_error] if own_error else filter(None, said)
+        texts = [service_error] if service_error else filter(None, said)
         explanation = next(
             filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
             None,
         )
         if explanation and explanation.next_step:
-            yield advice_for_service_error(own_error, "", failure.node, explanation.next_step)
+            yield advice_for_service_error(service_error, "", failure.node, explanation.next_step)
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.preceding_events(failure)
         ):
@@ -407,14 +402,14 @@ class Adviser:
             clue.by_person for clue in self.failure_evidence.preceding_events(failure)
         ):
             yield f"put '{failure.resource}' into maintenance before you stop or change it by hand"
-        elif logged and own_error:
+        elif logged and service_error:
             # "ending" is how the service's process ended: "stopped", "crashed", or empty if unknown.
-            yield advice_for_service_error(own_error, logged.get("ending"), failure.node)
-        elif failure.failure == TIMED_OUT and failure.task != "monitor":
+            yield advice_for_service_error(service_error, logged.get("ending"), failure.node)
+        elif failure.failure_text == TIMED_OUT and failure.task != "monitor":
             limit = f" (now {failure.timeout:g} s)" if failure.timeout else ""
             warning = "; a failed stop gets the node fenced" if failure.task == "stop" else ""
             yield f"if '{failure.resource}' was only slow, raise its {failure.task} timeout{limit}{warning}"
-        elif failure.failure == TIMED_OUT:
+        elif failure.failure_text == TIMED_OUT:
             yield (
                 f"find out why '{failure.resource}' hung: "
                 f"check its log, and load and storage on {failure.node}"
@@ -467,7 +462,7 @@ class Adviser:
             yield _STICKINESS_ADVICE
         elif "target-role" in change.names or {"disable", "stop"} & set(words):
             starts = any(operation.task == "start" for operation in chain.operations)
-            if not (starts or self.changes.undoing(change)):
+            if not (starts or self.changes.undoing_change(change)):
                 yield "if it should run again, remove its target-role=Stopped"
         elif change.kind is LoggedChangeKind.ATTRIBUTE:
             # The only name in such a change is that of the attribute.

@@ -1,10 +1,7 @@
 """Links node losses, failures, changes and the scheduler's plans into causal chains, one for each incident.
 
 A planned action joins the chain that it reacts to: the loss of the resource's node, the failure of the
-resource, or an interrupted plan. Otherwise the change that caused it begins a new chain.
-
-A plan has a `dc_event` if the log of the DC announced it. Otherwise it is only inferred from one operation. A
-node was lost at some time between the `earliest` and the `latest` of its `NodeLoss`."""
+resource, or an interrupted plan. Otherwise the change that caused it begins a new chain."""
 
 from __future__ import annotations
 
@@ -14,7 +11,7 @@ from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR
 from hadoctor.diagnosis.history.nodes import NodeLoss
 from hadoctor.diagnosis.history.resources.changes import (
     LONG_DELAY,
@@ -29,6 +26,7 @@ from hadoctor.diagnosis.history.resources.operations import (
     SchedulerAction,
     SchedulerPlan,
 )
+from hadoctor.facts.logs.incidents import Trigger
 
 INCIDENT_GAP = 900.0
 """Seconds without activity after which the next failure or failback is a separate incident."""
@@ -75,8 +73,7 @@ def build_chains(
 ) -> list[CausalChain]:
     """Returns the causal chains. `devices` are the fence devices, whose moves do not affect any service."""
     failures = sorted(
-        # `operation.failure` is the text of an unexpected result; it is empty after a success.
-        (operation for operation in operations if operation.failure),
+        (operation for operation in operations if operation.failure_text),
         key=lambda operation: operation.end_time,
     )
     builder = _ChainBuilder(failures, changes, devices)
@@ -205,7 +202,7 @@ class _ChainBuilder:
                 or self._start_chain(first, first.end_time)
             )
             if isinstance(chain.root, LoggedChange) and not chain.failures and first.task != "stop":
-                undoing = self._changes.undoing(chain.root)
+                undoing = self._changes.undoing_change(chain.root)
                 if undoing and undoing.time <= first.time:
                     chain = self._chain_after_undoing(chain, undoing, first)
             chain.failures.append(first)
@@ -246,7 +243,8 @@ class _ChainBuilder:
             if chain and failure.time - failure.timeout - chain.last_activity <= _SETTLING_TIME:
                 return chain
         # Resources that fail on one node at the same time are one incident.
-        for last_failure in self._active_chain.failures[-1:] if self._active_chain else ():
+        if self._active_chain and self._active_chain.failures:
+            last_failure = self._active_chain.failures[-1]
             if (
                 last_failure.node == failure.node
                 and failure.end_time - last_failure.end_time <= _SETTLING_TIME
@@ -274,11 +272,13 @@ class _ChainBuilder:
         for failure in self._last_plan_failures:
             if failure.end_time <= plan.time:
                 self.add_failure(failure)
-        self._last_plan_failures = [operation for operation in plan.operations if operation.failure]
-        if plan.dc_event and self._in_minority(plan.dc_event.node, plan.time):
+        self._last_plan_failures = [
+            operation for operation in plan.operations if operation.failure_text
+        ]
+        if plan.dc_announcement and self._in_minority(plan.dc_announcement.node, plan.time):
             # The plan comes from a partition that is not the cluster. All its operations are effects of
             # that node's loss.
-            loss_chain = self._losses[plan.dc_event.node][1]
+            loss_chain = self._losses[plan.dc_announcement.node][1]
             for operation in plan.operations:
                 self._append_plan(
                     loss_chain, SchedulerPlan(operation.time, None, operations=[operation])
@@ -291,7 +291,7 @@ class _ChainBuilder:
                     self._latest_chain[operation.resource] = loss_chain
                     self._down.add(operation.resource)
             return
-        if plan.dc_event:
+        if plan.dc_announcement:
             plan = self._with_sources(plan)
             self._timing, self._previous_plan = (
                 _plan_timing(plan, self._previous_plan, self._timing),
@@ -324,7 +324,7 @@ class _ChainBuilder:
                 plan_by_chain[chain].actions.append(action)
                 if action.interrupts_service:
                     self._down.add(action.resource)
-                if action.primary:
+                if action.is_primary:
                     self._demoted.add(action.resource)
         for operation in plan.operations:
             if operation.resource in chain_by_resource:
@@ -342,7 +342,7 @@ class _ChainBuilder:
             self._append_plan(chain, part)
         # A plan of the DC that was carried out has dealt with all failures so far. An inferred plan has
         # only dealt with those of its own resource.
-        if plan.dc_event:
+        if plan.dc_announcement:
             self._unfinished = {} if plan.finished_at else chain_by_resource
             if plan.finished_at or plan.operations:
                 self._unhandled_failures = {}
@@ -376,7 +376,11 @@ class _ChainBuilder:
     def _ran_on(self, action: SchedulerAction, node: str) -> bool:
         """Returns whether `action` starts a resource that, as far as is known, was last running on
         `node`."""
-        is_new = action.verb == "Start" and not action.clone and action.resource not in self._down
+        is_new = (
+            action.verb == "Start"
+            and not action.is_clone_instance
+            and action.resource not in self._down
+        )
         return is_new and self._last_started_on.get(action.resource, node) == node
 
     def _append_plan(self, chain: CausalChain, plan: SchedulerPlan) -> None:
@@ -415,7 +419,8 @@ class _ChainBuilder:
         if failed := self._unhandled_failures.get(action.resource):
             return (
                 self._chain_of[failed]
-                if plan.time - failed.end_time < (INCIDENT_GAP if plan.dc_event else LONG_DELAY)
+                if plan.time - failed.end_time
+                < (INCIDENT_GAP if plan.dc_announcement else LONG_DELAY)
                 else None
             )
         chain = self._latest_chain.get(action.resource)
@@ -436,13 +441,13 @@ class _ChainBuilder:
         # A new stop or move in a plan of the DC has a reason of its own. Without the DC's log each
         # operation is a plan by itself, so one that follows at once is part of the same recovery.
         if action.interrupts_service:
-            return chain if not plan.dc_event and idle < _SETTLING_TIME else None
+            return chain if not plan.dc_announcement and idle < _SETTLING_TIME else None
         if idle < _SETTLING_TIME:
             return chain
         # A start that fails much later has a cause of its own. Without the DC's log, the resource
         # may have run elsewhere in the meantime.
-        late = not plan.dc_event or (
-            idle > INCIDENT_GAP and any(operation.failure for operation in plan.operations)
+        late = not plan.dc_announcement or (
+            idle > INCIDENT_GAP and any(operation.failure_text for operation in plan.operations)
         )
         awaiting_start = self._demoted if action.verb == "Promote" else self._down
         return chain if action.resource in awaiting_start and not late else None
@@ -460,14 +465,16 @@ class _ChainBuilder:
             for action in actions
             if action.interrupts_service and action.resource not in self._devices
         ]
-        if not plan.dc_event and (near := self._nearest_chain(plan, starts=not disturbed)):
+        if not plan.dc_announcement and (
+            near := self._nearest_chain(plan, stops_nothing=not disturbed)
+        ):
             return near
         if not disturbed:
             return ongoing_chain
         changes = self._changes
         change = (
             changes.reason_for(actions, self._timing)
-            if plan.dc_event
+            if plan.dc_announcement
             else changes.reason_by_timing(actions, plan.time)
         )
         # While a recovery is under way, only an edit of the configuration begins a new chain.
@@ -545,9 +552,9 @@ class _ChainBuilder:
             for action in actions
         )
 
-    def _nearest_chain(self, plan: SchedulerPlan, *, starts: bool) -> CausalChain | None:
+    def _nearest_chain(self, plan: SchedulerPlan, *, stops_nothing: bool) -> CausalChain | None:
         """Returns the chain for an operation if the DC's log is missing: the chain that is under way, or
-        the one that moved resources to this node. `starts` is true if the plan stops nothing."""
+        the one that moved resources to this node."""
         active, node = self._active_chain, plan.operations[0].node
         if (
             active
@@ -562,7 +569,7 @@ class _ChainBuilder:
         recent = (
             source_chain
             for source_chain in reversed(source_chains)
-            if starts and plan.time - source_chain.last_activity < LONG_DELAY
+            if stops_nothing and plan.time - source_chain.last_activity < LONG_DELAY
         )
         following = (
             active if active and plan.time - active.last_activity < 2 * ROUNDING_ERROR else None

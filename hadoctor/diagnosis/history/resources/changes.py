@@ -135,7 +135,7 @@ class ChangeIndex:
         ]
         changes = []
         first_change_at: dict[SudoCommand, float] = {}
-        for change in _deduplicate([*configuration_changes(logs), *_other_changes(logs)]):
+        for change in _deduplicate([*configuration_changes(logs), *changes_without_diff(logs)]):
             with_command = self._with_command(change)
             # One command can make several changes, but a much later change has another origin.
             late = (
@@ -174,12 +174,14 @@ class ChangeIndex:
         removed after the given time."""
         return self._undone_at.get((name, node), 0) > after
 
-    def undoing(self, change: LoggedChange) -> LoggedChange | None:
+    def undoing_change(self, change: LoggedChange) -> LoggedChange | None:
         """Returns the next change of the same target-role or standby, unless one command has made both, as
         for a restart."""
         first = bisect_right(self._changes, change.time, key=lambda other: other.time)
         settings = change.names & {"target-role", "standby"}
-        for later in self._changes[first:] if settings else ():
+        if not settings:
+            return None
+        for later in self._changes[first:]:
             if later.kind is change.kind and change.names & later.names > settings:
                 return None if later.command and later.command == change.command else later
         return None
@@ -458,7 +460,7 @@ def _describe_assignment(name: str, value: str) -> str:
     return f"changed {name}" if not value.strip("*") else f"set {name}={value}"
 
 
-def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
+def changes_without_diff(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
     """Yields the changes that are not logged as CIB differences: attributes, cleanups, timers, joins and
     aborted transitions."""
     kinds = ("attribute", "fail-count", "failure-expired", "rechecked", "joined", "aborted")

@@ -1,4 +1,4 @@
-"""Finds what was logged just before an operation failed, and calculates how long each service was down."""
+"""Finds what was logged just before an operation failed."""
 
 from __future__ import annotations
 
@@ -11,10 +11,7 @@ from hadoctor.diagnosis.correlation import Effect, last_command
 from hadoctor.diagnosis.history.incident import (
     ROUNDING_ERROR,
     NodeEvent,
-    Outage,
-    Step,
     SudoCommand,
-    Trigger,
     events_between,
     merge_events,
 )
@@ -27,6 +24,7 @@ from hadoctor.diagnosis.history.resources.operations import (
     SchedulerPlan,
 )
 from hadoctor.facts.logs.events import NodeLog
+from hadoctor.facts.logs.incidents import Outage, Step, Trigger
 
 _AGENT_KINDS = ("agent-logged", "agent-error")
 _HOST_KINDS = ("oom-kill", "unit-died", "nic-down")
@@ -39,7 +37,7 @@ class PrecedingEvent(NamedTuple):
 
     step: Step
     cause_text: str
-    """The words that follow "probably because". Empty unless the clue shows what brought the service
+    """The words that follow "probably because". Empty unless the event shows what brought the service
     down."""
     by_person: bool = False
     """Whether it is a command that somebody ran."""
@@ -75,7 +73,7 @@ class FailureEvidence:
 
     def preceding_events(self, failure: LoggedOperation) -> list[PrecedingEvent]:
         """Returns what happened on the node during the failed operation, or since the monitor last
-        succeeded. The most informative clue comes first."""
+        succeeded. The most informative event comes first."""
         lookback = failure.timeout + (failure.interval or LONG_DELAY) + ROUNDING_ERROR
         first = failure.began_at or failure.end_time - lookback
         begin = bisect_left(self._commands, first, key=lambda command: command.time)
@@ -92,8 +90,6 @@ class FailureEvidence:
             if event.node == failure.node
         ]
         last = {event.kind: event for event in host_events}
-        # `explaining_line` is the log line that best explains the failure; "by_service" is set if the service
-        # wrote it.
         if (logged := failure.explaining_line) and logged.get("by_service"):
             # The service has said why its process ended.
             last.pop("unit-died", None)
@@ -119,8 +115,6 @@ def _clues_of_events(last: dict[str, NodeEvent], resource: str) -> Iterator[Prec
     if event := last.get("nic-down"):
         yield PrecedingEvent(event.step("a network interface went down"), "")
 
-
-# Calculating the outages.
 
 _TASKS_PROVING_SERVICE = ("start", "monitor", "probe", "migrate_from")
 
@@ -149,7 +143,9 @@ class ServiceTimeline:
         """The names of the fence devices, which are not services."""
         actions = [action for plan in plans for action in plan.actions]
         self.promotable = {action.resource for action in actions if action.promotable}
-        self.clones = self.promotable | {action.resource for action in actions if action.clone}
+        self.clones = self.promotable | {
+            action.resource for action in actions if action.is_clone_instance
+        }
         self._successes: dict[tuple[str, str], list[LoggedOperation]] = defaultdict(list)
         """For each service (see `_service_key`), the operations that show it working, in order of time."""
         for operation in sorted(operations, key=lambda operation: operation.end_time):
@@ -167,8 +163,7 @@ class ServiceTimeline:
         # The key is the service and the time of its recovery, so all signs before one recovery make one
         # outage.
         outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
-        # `dc_event` is the DC's log line that announced a plan; None if the plan is only inferred.
-        has_dc_log, undetermined = any(plan.dc_event for plan in chain.plans), []
+        has_dc_log, undetermined = any(plan.dc_announcement for plan in chain.plans), []
         only_fail_count = any(failure.best_event.kind == "fail-count" for failure in chain.failures)
         for sign in sorted(
             self._interruptions(chain), key=lambda sign: (sign.noticed_at, sign.resource, sign.node)
@@ -219,7 +214,9 @@ class ServiceTimeline:
     def _interruptions(self, chain: CausalChain) -> Iterator[_Interruption]:
         """Yields the signs that services were down. Fence devices, replicas and unaffected clone instances
         are left out."""
-        primaries = {(action.resource, action.source) for action in chain.actions if action.primary}
+        primaries = {
+            (action.resource, action.source) for action in chain.actions if action.is_primary
+        }
         primaries |= {
             (failure.resource, failure.node)
             for failure in chain.failures
@@ -252,10 +249,10 @@ def _is_check_before_stop(success: LoggedOperation, sign: _Interruption) -> bool
 def may_have_hung(failure: LoggedOperation) -> bool:
     """Returns whether a failed operation may have timed out although the logs do not say how long it ran.
     The DC logs a timeout as a plain error."""
-    if failure.timeout or failure.reason or failure.failure == NOT_RUNNING:
+    if failure.timeout or failure.reason or failure.failure_text == NOT_RUNNING:
         return False
     # Only a "result" line, from the node that ran the operation, tells a timeout from an error.
-    return failure.failure == TIMED_OUT or failure.best_event.kind != "result"
+    return failure.failure_text == TIMED_OUT or failure.best_event.kind != "result"
 
 
 def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
@@ -271,9 +268,9 @@ def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
     failing: _Interruption | None = None
     for operation in sorted(
         {*chain.failures, *chain.operations},
-        key=lambda operation: (operation.time, not operation.failure),
+        key=lambda operation: (operation.time, not operation.failure_text),
     ):
-        if operation.failure and operation.task == "monitor":
+        if operation.failure_text and operation.task == "monitor":
             # The resource broke between the previous monitor and the start of this one.
             latest = operation.end_time - operation.timeout
             possible_hang = LONG_DELAY if may_have_hung(operation) else 0
@@ -298,7 +295,7 @@ def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
                 operation.resource, operation.node, earliest, operation.end_time, operation.time
             )
             failing = None if failing and operation.resource == failing.resource else failing
-        elif operation.failure and operation.task in ("start", "promote"):
+        elif operation.failure_text and operation.task in ("start", "promote"):
             yield _Interruption(
                 operation.resource,
                 operation.node,
@@ -309,7 +306,7 @@ def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
 
 
 def _is_live_migration(operation: LoggedOperation) -> bool:
-    return operation.task.startswith("migrate") and not operation.failure
+    return operation.task.startswith("migrate") and not operation.failure_text
 
 
 def _loss_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
@@ -341,7 +338,7 @@ def _loss_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
         }
         # Without the DC's log, a resource that started without a stop or failure must have come from the
         # lost node, unless it started while that node was still there.
-        if not any(plan.dc_event for plan in chain.plans):
+        if not any(plan.dc_announcement for plan in chain.plans):
             displaced |= {
                 name: start.time
                 for name, start in started.items()

@@ -1,7 +1,6 @@
-"""Reads the operations of resources, and the scheduler's plans, from the logs.
+"""Reads the operations of resources from the logs.
 
-The executing node and the DC each log a part of an operation, and either log may be missing. A plan is what
-Pacemaker calls a transition.
+The executing node and the DC each log a part of an operation, and either log may be missing.
 
 The kinds of events are defined in facts/logs/messages/pacemaker.txt. "initiated" is the request for an
 operation, "result" its outcome, "confirmed" the DC's comparison of that outcome with the expected one, and
@@ -49,7 +48,7 @@ class LoggedOperation:
     node: str
     began_at: float | None = None
     ended_at: float | None = None
-    failure: str = ""
+    failure_text: str = ""
     """The result in lower case; empty if it was the expected one."""
     reason: str = ""
     """The agent's exit reason."""
@@ -73,7 +72,7 @@ class LoggedOperation:
 
     @property
     def succeeded(self) -> bool:
-        return self.ended_at is not None and not self.failure
+        return self.ended_at is not None and not self.failure_text
 
     @property
     def explaining_line(self) -> NodeEvent | None:
@@ -105,7 +104,7 @@ class LoggedOperation:
             return logged.get("logged")
         # For a resource that was found not running, the agent's log message only says how it noticed that.
         return informative_reason(self.reason) or (
-            logged.get("logged") if logged and self.failure != NOT_RUNNING else ""
+            logged.get("logged") if logged and self.failure_text != NOT_RUNNING else ""
         )
 
     @property
@@ -239,7 +238,7 @@ class _OperationReader:
         )
         # A "result" line has the exact time and outcome, so a confirmation does not replace those.
         if event.kind == "result" or not any(seen.kind == "result" for seen in operation.events):
-            operation.ended_at, operation.failure = event.time, failure
+            operation.ended_at, operation.failure_text = event.time, failure
         _add_event(operation, event)
 
     def on_fail_count(self, event: NodeEvent) -> None:
@@ -257,16 +256,19 @@ class _OperationReader:
                 return
             operation = self._add_operation(_operation_key(event))
         operation.ended_at = operation.ended_at or event.time
-        operation.failure, operation.fail_count = operation.failure or "failed", event.get("value")
+        operation.failure_text, operation.fail_count = (
+            operation.failure_text or "failed",
+            event.get("value"),
+        )
         _add_event(operation, event)
 
     def on_recalled(self, event: NodeEvent) -> None:
         """Adds the details from a line in which the scheduler repeats an earlier failure."""
         operation = self._latest.get(_operation_key(event))
-        if operation and operation.failure and not _has_such_event(operation, event):
+        if operation and operation.failure_text and not _has_such_event(operation, event):
             # "failed" is the placeholder from `on_fail_count`, for a result that was not known.
-            if operation.failure == "failed":
-                operation.failure = event.get("result").lower().strip()
+            if operation.failure_text == "failed":
+                operation.failure_text = event.get("result").lower().strip()
             _add_event(operation, event)
 
     def _operation_ended_by(self, event: NodeEvent, failed: bool) -> LoggedOperation | None:
@@ -278,7 +280,7 @@ class _OperationReader:
             return operation
         # The operation has already ended, so this may be another node's report of that end. Without a
         # logged start, the two reports must at least agree on whether it failed.
-        is_same = operation.began_at is not None or failed == bool(operation.failure)
+        is_same = operation.began_at is not None or failed == bool(operation.failure_text)
         return (
             operation
             if is_same and event.time - operation.ended_at <= _SAME_RESULT_WINDOW
@@ -319,8 +321,8 @@ def _add_event(operation: LoggedOperation, event: NodeEvent) -> None:
         sum(float(amount) * _SECONDS_PER_UNIT[unit] for amount, unit in parts)
         or int(event.get("ms") or 0) / 1000
     )
-    if operation.failure and (timeout or "time" in operation.failure):
-        operation.failure, operation.timeout = TIMED_OUT, timeout or operation.timeout
+    if operation.failure_text and (timeout or "time" in operation.failure_text):
+        operation.failure_text, operation.timeout = TIMED_OUT, timeout or operation.timeout
     # For a systemd resource the exit reason is only the state of its unit, such as "failed".
     elif not operation.reason and event.get("reason") not in UNIT_STATES:
         operation.reason = event.get("reason")
@@ -329,8 +331,6 @@ def _add_event(operation: LoggedOperation, event: NodeEvent) -> None:
 def _interval_seconds(event: NodeEvent) -> float:
     return int(event.get("interval") or 0) / 1000
 
-
-# The transitions that the scheduler calculated, with the operations that carried them out.
 
 _PRIMARY_ROLES = ("Master", "Promoted")
 _REPLICA_ROLES = ("Slave", "Unpromoted")
@@ -352,17 +352,16 @@ class SchedulerAction(NamedTuple):
     """The node on which the resource is to run; empty for a stop or a demotion."""
     due_to: str = ""
     """The reason for the action, in the words of the scheduler."""
-    clone: bool = False
-    """Whether the resource is an instance of a clone."""
+    is_clone_instance: bool = False
     role: str = ""
     """The current role of the resource, if the log line states it."""
-    event: NodeEvent | None = None
+    scheduler_event: NodeEvent | None = None
     """The scheduler's line; None if the action is inferred from an operation."""
     blocked: bool = False
     """Whether the scheduler marked the action as blocked, so that it is not carried out."""
 
     @property
-    def primary(self) -> bool:
+    def is_primary(self) -> bool:
         """Returns whether the resource is the promoted instance of its clone."""
         return self.role in _PRIMARY_ROLES
 
@@ -381,7 +380,7 @@ class SchedulerPlan:
     """One transition of the scheduler."""
 
     time: float
-    dc_event: NodeEvent | None
+    dc_announcement: NodeEvent | None
     """The DC's message that it calculated the transition. None if the DC's log is missing; the plan is then
     inferred from a single operation."""
     actions: list[SchedulerAction] = field(default_factory=list)
@@ -421,7 +420,7 @@ def read_plans(
             "Complete",
             "0",
         ):
-            announced = latest[event.node].dc_event
+            announced = latest[event.node].dc_announcement
             if announced and announced.get("number") == event.get("number"):
                 latest[event.node].finished_at = event.time
     for operation in operations:

@@ -1,11 +1,11 @@
-"""Builds the timeline of a causal chain, and describes its failures, changes and effects in words."""
+"""Builds the timeline of a causal chain."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 
-from hadoctor.diagnosis.history.incident import NodeEvent, Step
+from hadoctor.diagnosis.history.incident import NodeEvent
 from hadoctor.diagnosis.history.resources.chains import CausalChain
 from hadoctor.diagnosis.history.resources.changes import LoggedChange, LoggedChangeKind
 from hadoctor.diagnosis.history.resources.evidence import FailureEvidence, ServiceTimeline
@@ -16,18 +16,19 @@ from hadoctor.diagnosis.history.resources.operations import (
     SchedulerAction,
     SchedulerPlan,
 )
+from hadoctor.facts.logs.incidents import Step
 from hadoctor.phrase import listed, quoted
 
 
 def steps_of_chain(
     chain: CausalChain, services: ServiceTimeline, evidence: FailureEvidence
 ) -> list[Step]:
-    """Returns the important steps of a chain, in order of time. The `decisive` ones show its cause."""
+    """Returns the important steps of a chain, in order of time."""
     steps = [
         step
         for trigger in (chain.root, *chain.changes)
         if isinstance(trigger, LoggedChange)
-        for step in _change_steps(trigger, first=trigger is chain.root)
+        for step in _change_steps(trigger, began_chain=trigger is chain.root)
     ]
     for number, failed in enumerate(chain.failures):
         is_first_cause = not number and (failed is chain.root or not chain.losses)
@@ -42,21 +43,21 @@ def steps_of_chain(
         )
     described = set()
     for plan in chain.plans:
-        # Only plans that the DC logged (`dc_event`) are shown, and only if they were carried out or are the
-        # last one. The recovery after a node loss is obvious without its plan.
+        # Only plans that the DC logged are shown, and only if they were carried out or are the last one.
+        # The recovery after a node loss is obvious without its plan.
         text = describe_plan(plan.actions, services.devices)
         worth_showing = any(
             action.interrupts_service for action in plan.actions
         ) and not _is_recovery_from_loss(chain, plan)
         if (
-            plan.dc_event
+            plan.dc_announcement
             and text
             and worth_showing
             and text not in described
             and (plan.operations or plan is chain.plans[-1])
         ):
             described.add(text)
-            steps.append(_plan_step(plan, plan.dc_event, text, decisive=chain.root is None))
+            steps.append(_plan_step(plan, plan.dc_announcement, text, decisive=chain.root is None))
     steps += _success_steps(chain, services)
     for loss in chain.losses:
         # If a failure led to the fencing, what corosync logged then is only an effect.
@@ -82,7 +83,7 @@ def find_threshold_ban(chain: CausalChain) -> NodeEvent | None:
         for note in plan.notes:
             # For a clone, the line names the parent, whose name usually contains that of the primitive:
             # "db-clone" for "db".
-            names = {action.resource for action in plan.actions if action.clone}
+            names = {action.resource for action in plan.actions if action.is_clone_instance}
             names = {name for name in names if name in note.get("resource")} | {
                 note.get("resource")
             }
@@ -106,12 +107,12 @@ def _is_recovery_from_loss(chain: CausalChain, plan: SchedulerPlan) -> bool:
     )
 
 
-def _change_steps(change: LoggedChange, *, first: bool) -> Iterator[Step]:
-    """Yields the steps for a change and its command. `first` is true if the change began the chain."""
+def _change_steps(change: LoggedChange, *, began_chain: bool) -> Iterator[Step]:
+    """Yields the steps for a change and its command."""
     if change.command:
         yield change.command.step()
     # The steps of the node's loss already say that it rejoined.
-    if not change.events or (change.kind is LoggedChangeKind.JOIN and not first):
+    if not change.events or (change.kind is LoggedChangeKind.JOIN and not began_chain):
         return
     text = change.text
     if change.kind is LoggedChangeKind.CONFIGURATION:
@@ -137,9 +138,7 @@ def _failure_steps(
 ) -> Iterator[Step]:
     """Yields the step for a failed operation, after those for what happened on its node just before."""
     yield from (clue.step for clue in evidence.preceding_events(operation))
-    text, lines = describe_failure(operation, where=False), [operation.best_event.line]
-    # `explaining_line` is the log line that best explains the failure. Its value "logged" is the text of that
-    # line, and "by_service" is set if the service wrote it, rather than its agent.
+    text, lines = describe_failure(operation, names_node=False), [operation.best_event.line]
     logged, agent_message = operation.explaining_line, evidence.agent_error(operation)
     if logged and logged.get("by_service"):
         said = f'the service logged "{logged.get("logged")}"'
@@ -152,7 +151,7 @@ def _failure_steps(
     if logged:
         reason = operation.reason if logged.get("by_service") else operation.best_reason
     else:
-        is_telling = agent_message and operation.failure != NOT_RUNNING
+        is_telling = agent_message and operation.failure_text != NOT_RUNNING
         reason = operation.reason or (
             agent_message.get("text") if agent_message and is_telling else ""
         )
@@ -169,7 +168,10 @@ def _plan_step(plan: SchedulerPlan, calculated: NodeEvent, text: str, *, decisiv
     names = ", ".join(
         filter(None, (f"transition {calculated.get('number')}", calculated.get("file")))
     )
-    lines = (*(action.event.line for action in plan.actions[:8] if action.event), calculated.line)
+    lines = (
+        *(action.scheduler_event.line for action in plan.actions[:8] if action.scheduler_event),
+        calculated.line,
+    )
     return Step(
         plan.time, calculated.node, "planned", f"planned to {text} ({names})", lines, decisive
     )
@@ -222,8 +224,6 @@ def _success_steps(chain: CausalChain, services: ServiceTimeline) -> Iterator[St
             )
 
 
-# Phrases for failures, changes and their effects.
-
 _GENERIC_FAILURES = ("failed", "error", "unknown error", "error occurred")
 _TASK_NOUNS = {
     "promote": "promotion",
@@ -236,21 +236,20 @@ _PLAIN_VERBS = {"Recover": "Restart", "Re-promote": "Restart"}
 """The verbs of the scheduler that are reported as a restart."""
 
 
-def describe_failure(operation: LoggedOperation, *, where: bool = True) -> str:
-    """Returns a failure in words: `the monitor of 'db' on node2 timed out after 30 s`. The node is only
-    named if `where` is true."""
-    place = f" on {operation.node}" if where else ""
-    if operation.task == "monitor" and operation.failure == NOT_RUNNING:
+def describe_failure(operation: LoggedOperation, *, names_node: bool = True) -> str:
+    """Returns a failure in words: `the monitor of 'db' on node2 timed out after 30 s`."""
+    place = f" on {operation.node}" if names_node else ""
+    if operation.task == "monitor" and operation.failure_text == NOT_RUNNING:
         return f"'{operation.resource}' was found not running{place}"
     subject = (
         f"the {_TASK_NOUNS.get(operation.task, operation.task)} of '{operation.resource}'{place}"
     )
-    if operation.failure == TIMED_OUT:
+    if operation.failure_text == TIMED_OUT:
         return f"{subject} timed out" + (
             f" after {operation.timeout:g} s" if operation.timeout else ""
         )
     return f"{subject} failed" + (
-        "" if operation.failure in _GENERIC_FAILURES else f" ({operation.failure})"
+        "" if operation.failure_text in _GENERIC_FAILURES else f" ({operation.failure_text})"
     )
 
 
@@ -303,7 +302,7 @@ def _promotion_phrase(
     actions: Sequence[SchedulerAction], succeeded: Sequence[LoggedOperation]
 ) -> tuple[str, str] | None:
     """Returns the verb and the rest of the sentence for a resource that was promoted, or else None."""
-    before = next((action.source for action in actions if action.primary), "")
+    before = next((action.source for action in actions if action.is_primary), "")
     after = next(
         (operation.node for operation in reversed(succeeded) if operation.task == "promote"), ""
     )
@@ -324,13 +323,12 @@ def _result_phrase(
     # reason of its own.
     root = chain.root
     requested = root is None or (isinstance(root, LoggedChange) and "restart" not in root.words)
-    # An action has an `event` if the scheduler logged it, and none if it is inferred from an operation.
-    intended = requested and actions[0].event and actions[0].verb == "Stop"
+    intended = requested and actions[0].scheduler_event and actions[0].verb == "Stop"
     # Every start failed, and the scheduler's own line shows the last action. So the resource is not running
     # on a node whose log is missing.
     if (
         not starts
-        and actions[-1].event
+        and actions[-1].scheduler_event
         and any(failure.task == "start" for failure in chain.failures)
     ):
         return ("stayed", "stopped") if stops else None
@@ -344,7 +342,7 @@ def _result_phrase(
         return None
     if not source:
         return "started", _on_nodes(starts[-1:])
-    if not moves or actions[0].clone:
+    if not moves or actions[0].is_clone_instance:
         return "was restarted", _on_nodes(starts)
     verb = "migrated live" if moves[-1].task == "migrate_from" else "moved"
     return (
