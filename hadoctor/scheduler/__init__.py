@@ -1,9 +1,13 @@
 """Asks Pacemaker's scheduler what a cluster would do.
 
-* `simulate` runs crm_simulate on a copy of a CIB. `transition` reads its output, and `graph` its
-  transition graph.
-* `start` builds a status for a configuration that has none; `status` edits an existing one.
-* `preview` repeats the simulation until the cluster has settled, and `moves` compares two states.
+* `simulate` runs crm_simulate on a copy of a CIB. `transition` reads its output, which `text_output`
+  converts for Pacemaker 2.0.
+* `graph` reads its transition graph. `outcome` derives the next placement from that, and `recording` the
+  next status.
+* `situation` is the input of a question. `initial_cib` builds a status for a configuration that has none,
+  `cib_xml` edits an existing one, and `without_monitors` makes a simulation faster.
+* `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states.
+* `remaining_quorum` counts the votes after a loss or a stop.
 * `verdict/` simulates the loss of each node, and `plan/` the effects of a change.
 * `why/` explains the state of a resource or node, or of many resources at once.
-"""
+* `minimal_subset` narrows down the causes for `plan/` and `why/`."""

@@ -1,4 +1,4 @@
-"""Reads the scheduler's transition graph, and applies it without simulating each action."""
+"""Reads the scheduler's transition graph."""
 
 from __future__ import annotations
 
@@ -16,11 +16,6 @@ from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.status import mark_fenced, node_states
 from hadoctor.scheduler.transition import SummaryEntry, read_summary
-
-# Where resources run after the next transition, without simulating its actions.
-#
-# The graph of a transition has only the actions that can run. Applying it to the current state is much
-# faster than `crm_simulate --simulate`, which records each action in the CIB.
 
 NodesByResource = Mapping[str, Mapping[str, bool]]
 """Maps each primitive to its nodes, and each node to whether the primitive is promoted there. Failed
@@ -172,7 +167,6 @@ def _running_instances(state: ClusterState) -> _Instances:
 
 def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByResource:
     """Returns the instances by primitive, with the guest nodes of bundles replaced by their hosts."""
-    # `around` is the kind of container that the resource is in: group, clone or bundle.
     bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
     placement: dict[str, dict[str, bool]] = {}
     hosts = {}
@@ -198,12 +192,6 @@ def _normalize_summary(summary: Iterable[SummaryEntry]) -> Iterator[SummaryEntry
                 task=task, resource=without_instance_number(planned.resource), node=node
             )
 
-
-# Records a planned transition in the status of a CIB, as if all its actions had succeeded.
-#
-# crm_simulate does the same, but searches the whole CIB for each action, which takes nearly all of its
-# time in a large cluster. Nothing is decided here: the scheduler plans the actions, and reads the
-# result. Transitions with anything unusual are left to crm_simulate.
 
 RECORDED_OPERATIONS = ("start", "stop", "promote", "demote")
 EXCLUDED_FROM_DIGEST = (

@@ -1,4 +1,4 @@
-"""The differences between two states: what has moved, and what is down."""
+"""Finds where resources run in a state of the cluster, and which have moved between two states."""
 
 from __future__ import annotations
 
@@ -55,8 +55,8 @@ def active_nodes(
 ) -> dict[str, ActiveNodes]:
     """Returns where each primitive runs, and where each bundle runs its containers.
 
-    With `apart`, each instance is listed under its own id, such as `p:0` or `web-docker-1`. A resource that
-    is still listed as active on a lost node does not count as running."""
+    With `by_instance`, each instance is listed under its own id, such as `p:0` or `web-docker-1`. A
+    resource that is still listed as active on a lost node does not count as running."""
     online = {node.name for node in state.nodes if node.online and not node.pending}
     placement: dict[str, ActiveNodes] = {}
     for resource in state.resources:
@@ -76,7 +76,6 @@ def active_nodes(
 
 def guest_node_name(resource: ResourceState) -> str:
     """Returns the name of the guest node in a bundle's container; empty for any other resource."""
-    # `around` is the kind of container that the resource is in: group, clone or bundle.
     match = resource.around == "bundle" and _CONTAINER.fullmatch(
         resource.id, len(resource.parents[0])
     )
@@ -88,12 +87,11 @@ def find_moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) 
     name."""
     by_route: dict[tuple[object, ...], dict[str, Move]] = {}
     for move in _instance_moves(before, after, pacemaker):
-        # The fields after `resource` are the route: `origin`, `to` and `promoted`.
-        by_route.setdefault(move[1:], {})[move.resource] = move
+        by_route.setdefault((move.origin, move.to, move.promoted), {})[move.resource] = move
     return tuple(
         route_moves[id_]._replace(resource=name)
         for route_moves in by_route.values()
-        for name, id_ in _merge_members(route_moves, pacemaker).items()
+        for name, id_ in merge_into_groups(route_moves, pacemaker).items()
     )
 
 
@@ -145,7 +143,7 @@ def explain_stopped(
     `cause` is a reason that stops the whole cluster; if it is given, `search` is not called."""
     questions = {
         name: WhyDownQuestion(id_, down_resources[id_])
-        for name, id_ in _merge_members(down_resources, pacemaker).items()
+        for name, id_ in merge_into_groups(down_resources, pacemaker).items()
     }
     # For each resource, this is the stopped resource that it waits for in the end, or else itself.
     blockers = WaitFinder(pacemaker, state).root_blockers(down_resources)
@@ -160,7 +158,8 @@ def explain_stopped(
     )
 
     def why(question: WhyDownQuestion) -> str:
-        return "nothing is promoted: " * question.promoted + (cause or explanation.why(question))
+        reason = cause or explanation.why(question)
+        return f"nothing is promoted: {reason}" if question.promoted else reason
 
     return tuple(DownResource(name, why(question)) for name, question in questions.items())
 
@@ -168,8 +167,6 @@ def explain_stopped(
 def failure_reason(failure: Failure) -> str:
     """Returns why an action failed: what its node has logged, or else what Pacemaker knows."""
     reason = informative_reason(failure.reason)
-    # `logged` has the node's log lines about the failure. `by_service` says that the service itself wrote
-    # them, and not its agent.
     if failure.logged and (failure.by_service or not reason):
         return f'it logged "{failure.logged[0]}"'
     return reason or failure.meaning
@@ -192,7 +189,7 @@ def explain_by_failures(
     return tuple(map(explained, down))
 
 
-def _merge_members(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
+def merge_into_groups(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
     """Maps the names to use in messages to ids. A complete group or a bundle replaces its members.
 
     For each name, only the first id is kept."""
@@ -200,8 +197,11 @@ def _merge_members(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
     id_by_name: dict[str, str] = {}
     for id_ in unique_ids:
         resource = pacemaker.resources.get(id_)
+        if resource is None:
+            id_by_name.setdefault(id_, id_)
+            continue
         name = id_
-        for ancestor in resource.lineage if resource is not None else ():
+        for ancestor in resource.lineage:
             is_whole_group = ancestor.kind == "group" and all(
                 primitive.id in unique_ids for primitive in ancestor.primitives()
             )

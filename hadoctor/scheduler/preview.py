@@ -59,9 +59,9 @@ def settle(
     `finished` if nothing is left to do.
 
     `event` and `options` are options of crm_simulate: `options` apply to every run, `event` only to the
-    first. `steps` limits the number of transitions. With `quickly`, `record_transition` records the first
-    transition from its graph, which is faster than crm_simulate. That transition has nearly all actions, and
-    they are then missing from the result's `actions`.
+    first. With `record_from_graph`, `record_transition` records the first transition, which is faster than
+    crm_simulate. That transition has nearly all actions, and they are then missing from the result's
+    `actions`.
 
     No agent runs in a simulation, so this sets the attributes of ocf:pacemaker:attribute after each
     transition."""
@@ -111,9 +111,6 @@ def with_markers(
     return cib
 
 
-# The input for questions to the scheduler: a CIB with a status.
-
-
 class Situation(NamedTuple):
     """A cluster at one moment: its configuration, and a CIB with a status."""
 
@@ -143,8 +140,8 @@ def build_situation(
 ) -> Situation:
     """Returns the configuration with its status, or else with the status of a healthy, idle cluster.
 
-    `taken` is the time at which the status was saved. With `quick`, the simulation that builds a status
-    leaves out monitors and probes, which take nearly all of the time."""
+    With `skip_monitors`, the simulation that builds a status leaves out monitors and probes, which take
+    nearly all of the time."""
     if has_status(file):
         asked = facts.get(ReplicaReports)
         replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
@@ -180,22 +177,20 @@ def _choose_schema(scheduler: Scheduler, file: PacemakerFile) -> str:
     )
 
 
-# Finds the few items among many that make a difference.
-
 T = TypeVar("T")
 
 
-def minimal_subset(items: Sequence[T], enough: Callable[[Sequence[T]], bool]) -> list[T]:
-    """Returns a minimal subset of `items` for which `enough` is true. Early items are preferred.
+def minimal_subset(items: Sequence[T], is_enough: Callable[[Sequence[T]], bool]) -> list[T]:
+    """Returns a minimal subset of `items` for which `is_enough` is true. Early items are preferred.
 
-    `enough` must be true for all items together, and false for an empty list. It may be called twice with
+    `is_enough` must be true for all items together, and false for an empty list. It may be called twice with
     the same items."""
     subset: list[T] = []
-    while items and not (subset and enough(subset)):
+    while items and not (subset and is_enough(subset)):
         # Find the shortest prefix of `items` that is enough together with `subset`. Its last item is
         # needed, and the search goes on among those before it.
         last = bisect_left(
-            range(len(items) - 1), True, key=lambda end: enough([*items[: end + 1], *subset])
+            range(len(items) - 1), True, key=lambda end: is_enough([*items[: end + 1], *subset])
         )
         subset.insert(0, items[last])
         items = items[:last]

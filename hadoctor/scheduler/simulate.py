@@ -78,8 +78,8 @@ class _LocalRunner(Sandbox):
 class Scheduler:
     """Runs crm_simulate within a `with` block.
 
-    `limit` is the timeout in seconds for all runs together. `on` is the route to the node that runs it;
-    nothing is started or connected before the first run."""
+    `timeout` is in seconds, for all runs together. With a `route`, it runs on that node. Nothing is started
+    or connected before the first run."""
 
     def __init__(self, limit: float, on: SshRoute | None = None) -> None:
         self._deadline = time.monotonic() + limit
@@ -221,16 +221,16 @@ class Scheduler:
         self,
         cib: bytes | None,
         arguments: Sequence[str],
-        saves: Sequence[str] = (),
+        save_options: Sequence[str] = (),
         name: str = CRM_SIMULATE,
     ) -> SandboxResult:
-        """Runs the program `name` on a CIB. `saves` are the options that make it write a file."""
+        """Runs the program `name` on a CIB, and collects the files that `save_options` make it write."""
         limit = min(self.seconds_left, RUN_TIMEOUT)
         if limit <= 0:
             raise TooSlowError(f"timeout: more than {self._limit:g} s for one configuration")
         reads = {} if cib is None else {"--xml-file": cib}
         deadline = time.monotonic() + limit
-        result = self._runner.run(SandboxJob(name, arguments, reads, saves, limit))
+        result = self._runner.run(SandboxJob(name, arguments, reads, save_options, limit))
         if isinstance(result, str):
             raise (SchedulerError if time.monotonic() < deadline else TooSlowError)(result)
         return result

@@ -66,8 +66,8 @@ class _ClusterNode(NamedTuple):
     id: str
     name: str
     online: bool
-    added: bool
-    """Whether only corosync.conf has the node: Pacemaker adds it to the CIB when it joins."""
+    only_in_corosync: bool
+    """Whether the CIB lacks the node. Pacemaker adds it when it joins."""
 
 
 def build_initial_cib(
@@ -87,9 +87,9 @@ def build_initial_cib(
         node: {name: value for name, value in attributes.items() if name not in markers}
         for node, attributes in _recorded_attributes(cib).items()
     }
-    known = {name for attributes in recorded.values() for name in attributes}
+    recorded_names = {name for attributes in recorded.values() for name in attributes}
     online = tuple(member.name for member in members if member.online)
-    defaults = _default_attributes(pacemaker, known)
+    defaults = _default_attributes(pacemaker, recorded_names)
     states = [
         _render_node_state(member, {**defaults, **recorded.get(member.id, {})})
         for member in members
@@ -106,7 +106,7 @@ def build_initial_cib(
     )
     status = "<status>\n" + "".join(states) + _render_tickets(tickets) + "</status>\n"
     body = _render_configuration(configuration or pacemaker.configuration, members) + status
-    assumptions = _assumptions(pacemaker, defaults, tickets, members, known)
+    assumptions = _assumptions(pacemaker, defaults, tickets, members, recorded_names)
     return InitialCib(body, online, tuple(assumptions))
 
 
@@ -133,7 +133,9 @@ def _recorded_attributes(cib: Element | None) -> dict[str, Attributes]:
     problems."""
     by_node: dict[str, Attributes] = {}
     status = None if cib is None else cib.first("status")
-    for state in status.all("node_state") if status is not None else ():
+    if status is None:
+        return by_node
+    for state in status.all("node_state"):
         attributes = by_node.setdefault(state.id, {})
         for transient in state.all("transient_attributes"):
             for nvset in transient.all("instance_attributes"):
@@ -144,17 +146,16 @@ def _recorded_attributes(cib: Element | None) -> dict[str, Attributes]:
     return by_node
 
 
-def _default_attributes(pacemaker: Pacemaker, known: set[str]) -> Attributes:
-    """Returns the attributes that every node gets unless the status has them. `known` are the names in the
-    status."""
+def _default_attributes(pacemaker: Pacemaker, recorded_names: set[str]) -> Attributes:
+    """Returns the attributes that every node gets unless the status has them."""
     defaults: Attributes = {}
     for resource in pacemaker.primitives:
         # `promotable` is None if that is unknown.
         if resource.promotable is not False:
             names = [f"master-{resource.id}", *_instance_score_names(resource)]
-            defaults.update((name, PROMOTION_SCORE) for name in names if name not in known)
+            defaults.update((name, PROMOTION_SCORE) for name in names if name not in recorded_names)
     for name, resource in ping_resources(pacemaker).items():
-        if name not in known:
+        if name not in recorded_names:
             defaults[name] = str(full_ping_score(resource))
     if any(_is_unfencing(resource) for resource in pacemaker.primitives):
         # A running node has been unfenced; otherwise the scheduler would request it again and
@@ -210,7 +211,9 @@ def _replica_count(bundle: Resource) -> int:
 
 def _render_configuration(configuration: Element, members: Iterable[_ClusterNode]) -> str:
     added = [
-        _render_tag("node", id=member.id, uname=member.name) for member in members if member.added
+        _render_tag("node", id=member.id, uname=member.name)
+        for member in members
+        if member.only_in_corosync
     ]
     if not added:
         return render(configuration, 0)
@@ -287,7 +290,7 @@ def _assumptions(
     defaults: Attributes,
     tickets: list[str],
     members: tuple[_ClusterNode, ...],
-    known: set[str],
+    recorded_names: set[str],
 ) -> Iterator[str]:
     offline = [member.name for member in members if not member.online]
     if offline:
@@ -304,11 +307,11 @@ def _assumptions(
         yield f"every node reaches all ping hosts ({_format_names(pings)})"
     if tickets:
         yield f"{'ticket' if len(tickets) == 1 else 'tickets'} {_format_names(tickets)} granted here"
-    if known:
+    if recorded_names:
         yield "the node attributes in the CIB's status"
     simulated = {
         *defaults,
-        *known,
+        *recorded_names,
         *(marker.name for marker in marker_attributes(pacemaker).values()),
     }
     unknown = [
@@ -324,13 +327,6 @@ def _format_names(names: list[str]) -> str:
     shown = ", ".join(f"'{name}'" for name in names[:4])
     return f"{shown} and {len(names) - 4} more" if names[4:] else shown
 
-
-# Removes from a configuration what slows down a simulation without affecting its result.
-#
-# A simulation records every action in the CIB, which takes longer the larger the CIB is: with a
-# thousand resources, their probes and recurring monitors alone take a minute or more. These actions
-# only check state, and the simulation already knows the results: nothing runs before the start, and
-# nothing fails.
 
 PROBES_PROPERTY = "enable-startup-probes"
 PROPERTY_SET_ID = "hadoctor-verdict"

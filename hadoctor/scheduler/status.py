@@ -1,4 +1,6 @@
-"""Reads and edits a copy of a CIB, mostly its status, to ask the scheduler about a future state."""
+"""Reads and edits the XML of a CIB, mostly its status, to ask the scheduler about a future state.
+
+An edit of a CIB in bytes returns a new CIB. An edit of parsed elements changes them in place."""
 
 from __future__ import annotations
 
@@ -73,10 +75,10 @@ def with_standby(cib: bytes, node: str) -> bytes:
     return with_attribute(cib, node, STANDBY, "on")
 
 
-def without_attributes(cib: bytes, nodes: Collection[str], lost: Callable[[str], bool]) -> bytes:
-    """Returns the CIB without those transient attributes of the nodes for whose name `lost` is true."""
+def without_attributes(cib: bytes, nodes: Collection[str], matches: Callable[[str], bool]) -> bytes:
+    """Returns the CIB without those transient attributes of the nodes for whose name `matches` is true."""
     root = ET.fromstring(cib)
-    remove_attributes(transient_sets(node_states(root, nodes)), lost)
+    remove_attributes(transient_sets(node_states(root, nodes)), matches)
     return ET.tostring(root)
 
 
@@ -118,9 +120,6 @@ def patched(cib: bytes, patch: str) -> bytes:
         ):
             element.insert(int(change.get("position", "0")), change[0])
     return ET.tostring(root)
-
-
-# Operations on the elements of a parsed CIB. They edit it in place.
 
 
 def node_states(parent: ET.Element, nodes: Collection[str] | None = None) -> list[ET.Element]:

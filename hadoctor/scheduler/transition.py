@@ -112,11 +112,6 @@ def _runnable_actions(root: SyntaxElement) -> Iterator[ClusterAction]:
             yield ClusterAction(verb or "?", resource, destination or node or "?", origin)
 
 
-# Converts the text of crm_simulate 2.0 to the XML that later releases print.
-#
-# The text lists clones and bundles without their members, so the final state comes from crm_mon.
-# Source: LogAction() and LogNodeActions() in lib/pacemaker of Pacemaker 2.0.5.
-
 FINAL_STATE_HEADING = b"\nRevised cluster status:"
 _FENCING = r"(?m)^ \* Fencing (?P<target>\S+) \("
 _NODE_ACTION = r" \* (?P<task>Shutdown|Fence \(\w+\)) (?P<node>\S+)"

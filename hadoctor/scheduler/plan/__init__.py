@@ -1,6 +1,6 @@
 """`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
 
-The package `pacemaker` and the module `corosync` each predict one part of the `Forecast`. `stop` predicts
+The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
 what `diagnosis.stop` needs to say whether nodes may be stopped."""
 
 from __future__ import annotations

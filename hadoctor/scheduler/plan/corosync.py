@@ -86,15 +86,12 @@ def predict(
     )
     plan = plan._replace(
         edits=tuple(ordered),
-        required_action=combined_needs(ordered),
+        required_action=combined_action(ordered),
         steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
     return plan._replace(
         notes=tuple(plan_notes(state.before, new_file, plan, proxmox=state.proxmox))
     )
-
-
-# The result of a prediction for corosync.conf.
 
 
 class CorosyncAction(Enum):
@@ -179,9 +176,6 @@ class CorosyncPlan(NamedTuple):
         return PlanOutcome.HARMLESS
 
 
-# The corosync.conf that pcs commands would leave behind. Nothing is run.
-
-
 def pcs_script(subject: Subject) -> PacemakerFile | None:
     """Returns the subject's file if it consists of pcs commands."""
     file = subject.facts.get(PacemakerFile) if subject.scope == PACEMAKER else None
@@ -191,18 +185,21 @@ def pcs_script(subject: Subject) -> PacemakerFile | None:
 def affected_programs(subject: Subject) -> set[str]:
     """Returns the programs whose configuration the pcs commands change; empty for any other input."""
     script = pcs_script(subject)
+    if not script:
+        return set()
     affected = set()
-    for command in parse_commands(script.source) if script else ():
+    for command in parse_commands(script.source):
         try:
             dispatch = find_handler(command) if command.program.text == "pcs" else None
         except NotUnderstoodError:
             affected.add(PACEMAKER)
             continue
         if dispatch:
-            # `dispatch[0]` is the handler. The module `corosync` has the handlers that edit corosync.conf.
-            edits_conf = dispatch[0].__module__ == corosync.__name__
+            handler = dispatch[0]
+            # The module `corosync` has the handlers that edit corosync.conf.
+            edits_conf = handler.__module__ == corosync.__name__
             affected.add(COROSYNC if edits_conf else PACEMAKER)
-            if dispatch[0] in (corosync.enable_sbd, corosync.disable_sbd):
+            if handler in (corosync.enable_sbd, corosync.disable_sbd):
                 affected.add(PACEMAKER)
     return affected
 
@@ -232,9 +229,6 @@ def apply_script(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[s
         ),
     )
     return complete, tuple(f"line {origin(at).line}: {why}" for at, why in left_out)
-
-
-# The settings that corosync uses now, as far as the input shows them.
 
 
 class CorosyncState(NamedTuple):
@@ -304,9 +298,6 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
     )
 
 
-# The order in which to make a change, and the votes during each step.
-
-
 class ClusterBeforeChange(NamedTuple):
     """The cluster before the change."""
 
@@ -319,7 +310,7 @@ class ClusterBeforeChange(NamedTuple):
     """Whether the quorum device gives its votes, if there is one."""
 
 
-def combined_needs(changes: Sequence[CorosyncChange]) -> Requires:
+def combined_action(changes: Sequence[CorosyncChange]) -> Requires:
     """Returns the action that puts all edits into effect: nothing, a reload, restarts or a full stop.
 
     If one edit makes corosync reject the reload, the nodes get new keys, nodes and links only when they
@@ -337,7 +328,7 @@ def plan_steps(
     before: ClusterBeforeChange, new: Corosync, changes: Sequence[CorosyncChange]
 ) -> Iterator[CorosyncStep]:
     """Yields the steps that put the edits into effect, in order."""
-    old, needs = before.file, combined_needs(changes)
+    old, required_action = before.file, combined_action(changes)
     pairs = match_nodes(old, new)
     # The members that stay in the cluster have entries in both files: `staying_new` and `staying_old`.
     staying_new = [pairs[node] for node in before.members if node in pairs]
@@ -350,10 +341,10 @@ def plan_steps(
     elif new.crypto.on and added:
         yield CorosyncStep(CorosyncAction.COPY_KEY, _node_names(added))
     copy = CorosyncStep(CorosyncAction.COPY, _node_names(new.nodes))
-    if before.stopped or not needs:
+    if before.stopped or not required_action:
         yield copy
         return
-    if needs is Requires.FULL_STOP:
+    if required_action is Requires.FULL_STOP:
         yield CorosyncStep(CorosyncAction.STOP, _node_names(before.members))
         yield copy
         yield CorosyncStep(CorosyncAction.START, _node_names(new.nodes))
@@ -394,7 +385,7 @@ def plan_steps(
             _node_names(added),
             _step_quorum(new, old, all_members, device_votes),
         )
-    if needs is Requires.ROLLING_RESTART:
+    if required_action is Requires.ROLLING_RESTART:
         # While one node is down, the others may have been restarted already, or not yet. Count the votes
         # for both cases and for each node, and keep the worst result.
         quorums = (
@@ -416,20 +407,20 @@ def _node_names(nodes: Iterable[NodelistNode]) -> tuple[str, ...]:
 
 
 def _step_quorum(
-    file: Corosync, started: Corosync, members: Sequence[NodelistNode], device: bool
+    file: Corosync, started_with: Corosync, members: Sequence[NodelistNode], device_votes: bool
 ) -> StepQuorum | None:
-    """Returns the quorum of `members`, whose daemons were started with `started` and have reloaded `file`.
+    """Returns the quorum of `members`, whose daemons have reloaded `file` since their start.
 
-    `device` says whether the quorum device votes. Returns None if there are no votes to count."""
+    Returns None if there are no votes to count."""
     if not file.votes.uses_votequorum or not file.nodes:
         return None
-    node_votes, device = sum(node.votes for node in members), device and bool(members)
-    count = count_votes(file, node_votes, device=device, members=len(members), started=started)
+    node_votes, device_votes = sum(node.votes for node in members), device_votes and bool(members)
+    count = count_votes(
+        file, node_votes, device=device_votes, members=len(members), started=started_with
+    )
     wins_tie = count.tie_breaker in {node.nodeid for node in members if node.nodeid is not None}
     return StepQuorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
 
-
-# Warnings and advice about a change of corosync.conf.
 
 CONFIG_VERSION = "totem.config_version"
 
@@ -454,17 +445,16 @@ def plan_notes(
                 " and constraints and fencing must use the new name."
             )
             yield CorosyncNote("renamed", text, (after.label,), disrupts=node in before.members)
-    if any(edit.fails_reload for edit in plan.edits):
+    if new.transport == "knet" and any(edit.fails_reload for edit in plan.edits):
         text = (
             "To change a link without a restart, remove it and add it again, with a reload after"
             " each step. Another link must work meanwhile."
         )
-        yield from [CorosyncNote("link", text)] * (new.transport == "knet")
-    if any(edit.key == "totem.cluster_name" for edit in plan.edits):
+        yield CorosyncNote("link", text)
+    renames_cluster = any(edit.key == "totem.cluster_name" for edit in plan.edits)
+    if renames_cluster and plan.required_action is not Requires.FULL_STOP:
         text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
-        yield from [CorosyncNote("cluster-name", text)] * (
-            plan.required_action is not Requires.FULL_STOP
-        )
+        yield CorosyncNote("cluster-name", text)
     if plan.loses_quorum and sum(edit.key == NODE_PATH for edit in plan.edits) > 1:
         yield CorosyncNote(
             "one-at-a-time", "Add or remove one node at a time, with a reload for each."

@@ -1,4 +1,4 @@
-"""Predicts an orderly stop of nodes: the quorum that is left, and where each resource goes.
+"""Predicts an orderly stop of nodes: which nodes are still there, and where each resource goes.
 
 Unlike a lost node, a node that stops hands its resources over while it still votes, and is not fenced."""
 

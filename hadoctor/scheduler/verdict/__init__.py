@@ -1,6 +1,10 @@
 """The verdict: whether a cluster would survive the loss of each node.
 
-This module has the types that the reports show; `survive` runs the simulations."""
+This module has the types that the reports show.
+
+* `configurations` selects the configurations of a run, and `survive` simulates each.
+* `slow_colocations` recognises those that the scheduler cannot place in time.
+* `takeovers` starts from the status of a running cluster, and checks the nodes that would take over."""
 
 from __future__ import annotations
 

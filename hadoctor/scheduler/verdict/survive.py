@@ -84,8 +84,8 @@ ANTI_COLOCATION_MESSAGE = (
     " also in the real cluster; utilization can keep them apart instead"
 )
 LARGE_CLUSTER_PRIMITIVES = 20
-"""From this many primitives on, the losses are simulated in parallel, and `settle` runs with `quickly`.
-Both save time only in a large cluster."""
+"""From this many primitives on, the losses are simulated in parallel, and the first transition is recorded
+from its graph. Both save time only in a large cluster."""
 
 
 class Configuration(NamedTuple):
@@ -108,7 +108,7 @@ def simulate_losses(
 ) -> Verdict:
     """Returns the verdict on a configuration.
 
-    `limit` is the timeout in seconds. `on` is the route to the node whose scheduler is asked."""
+    `timeout` is in seconds. With a `route`, the scheduler of that node is asked."""
     path = configuration.path
     pacemaker = configuration.pacemaker
     simplified = without_monitors(pacemaker.configuration, pacemaker.target)
@@ -118,7 +118,7 @@ def simulate_losses(
     slow_colocation = find_slow_colocation(pacemaker)
     try:
         with Scheduler(min(limit, SHORT_TIMEOUT) if slow_colocation else limit, on) as scheduler:
-            return _LossSimulator(configuration, scheduler, initial.nodes).verdict(initial)
+            return LossSimulator(configuration, scheduler, initial.nodes).verdict(initial)
     except SchedulerError as error:
         if slow_colocation and isinstance(error, TooSlowError):
             return Verdict(
@@ -127,7 +127,7 @@ def simulate_losses(
         return Verdict(path, unchecked=str(error))
 
 
-class _LossSimulator:
+class LossSimulator:
     """Runs the simulations for one configuration."""
 
     def __init__(
@@ -168,8 +168,6 @@ class _LossSimulator:
             assumed=tuple(self._assumptions(initial, before)),
             placement=self._placement(before.state),
         )
-
-    # The state with all nodes online
 
     def _start_cluster(self, initial: InitialCib, version: str) -> Transition:
         """Returns the settled cluster with all nodes online.
@@ -248,8 +246,6 @@ class _LossSimulator:
             for id_, active in placement.items()
         )
 
-    # The loss of a node
-
     def simulate_loss(self, node: str, before: Transition) -> Loss:
         quorum = quorum_after_loss(node, len(self.nodes), self.corosync, self.absent)
         notes: list[str] = []
@@ -326,12 +322,6 @@ class _LossSimulator:
             )
 
 
-# Resources that must all stay apart, which the scheduler cannot place in any useful time.
-#
-# To place a resource, it adds up the preferences of all that depend on it, along every chain of colocations.
-# Where each must stay apart from all others, every further resource doubles the number of chains: with 18,
-# a run of Pacemaker 2.1.5 or 3.0.0 takes about half a second.
-
 MAX_CHAINS = 2**18
 """With more chains, the runs of a verdict take longer than its time limit."""
 
@@ -370,9 +360,6 @@ def _avoiding_pairs(colocation: Colocation) -> Iterator[tuple[str, str]]:
             yield from ((later, earlier) for earlier, later in combinations(names, 2))
 
 
-# Whether the remaining nodes have quorum after losing one, as votequorum counts.
-
-
 class RemainingQuorum(NamedTuple):
     """Whether the nodes that remain after a loss have quorum."""
 
@@ -381,15 +368,15 @@ class RemainingQuorum(NamedTuple):
     """Their votes, such as `1 of 2 votes`. They may be left out if they are enough."""
 
 
-def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:
+def quorum_assumption(node_count: int, corosync: Corosync | None) -> str | None:
     """Returns the assumption that the verdict makes about quorum, if any."""
     if corosync is None:
-        if nodes == 2:
+        if node_count == 2:
             return (
                 "'two_node: 1' is set (no corosync.conf given);"
                 " without it, a single node has no quorum"
             )
-        if nodes > 2:
+        if node_count > 2:
             return "every node has one vote (no corosync.conf given)"
         return None
     if not corosync.votes.uses_votequorum:
@@ -408,23 +395,23 @@ def serves_quorum_device(corosync: Corosync | None, nodes: Iterable[str]) -> boo
 
 
 def quorum_after_loss(
-    lost: str, nodes: int, corosync: Corosync | None, absent: Sequence[str] = ()
+    lost: str, node_count: int, corosync: Corosync | None, absent: Sequence[str] = ()
 ) -> RemainingQuorum:
     """Returns whether the other nodes have quorum after the loss of a node.
 
-    `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
+    `node_count` includes the lost node. It is used if corosync.conf does not list
     them. `absent` are the nodes that were already offline."""
     if corosync is None:
-        left = nodes - len({lost, *absent})
+        left = node_count - len({lost, *absent})
         # With two nodes, `quorum_assumption` says that two_node is assumed.
-        if 2 * left > nodes or (nodes, left) == (2, 1):
+        if 2 * left > node_count or (node_count, left) == (2, 1):
             return RemainingQuorum(True)
-        return RemainingQuorum(False, f"{left} of {nodes} votes")
+        return RemainingQuorum(False, f"{left} of {node_count} votes")
     if not corosync.votes.uses_votequorum:
-        return RemainingQuorum(nodes > 1)
-    # The first result of `corosync_names` has the nodes of corosync.conf by their names in lower case.
-    gone = [corosync_names(corosync)[0].get(name.lower()) for name in (lost, *absent)]
-    total = corosync.votes.node_votes if corosync.nodes else nodes
+        return RemainingQuorum(node_count > 1)
+    by_lower_name = corosync_names(corosync)[0]
+    gone = [by_lower_name.get(name.lower()) for name in (lost, *absent)]
+    total = corosync.votes.node_votes if corosync.nodes else node_count
     count = count_votes(
         corosync,
         total - sum(node.votes if node else 1 for node in gone),
@@ -439,9 +426,6 @@ def quorum_after_loss(
     if count.votes >= count.needed or (count.expected % 2 == 0 and count.tie_breaker in ids):
         return RemainingQuorum(True)
     return RemainingQuorum(False, f"{count.votes} of {count.expected} votes")
-
-
-# Predictions for all Pacemaker configurations of a run.
 
 
 def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
@@ -465,17 +449,16 @@ def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
     return tuple(results)
 
 
-def _prepare_configuration(subject: Subject, partner: Subject | None) -> Configuration | Verdict:
-    """Returns the configuration to simulate, or a verdict that says why it cannot be simulated.
-
-    `partner` is the corosync.conf of the same cluster."""
+def _prepare_configuration(
+    subject: Subject, corosync_subject: Subject | None
+) -> Configuration | Verdict:
+    """Returns the configuration to simulate, or a verdict that says why it cannot be simulated."""
     path = subject.input.path
     file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
     if isinstance(file, Unknown):
         return Verdict(path, unchecked=file.why)
     if isinstance(pacemaker, Unknown):
         return Verdict(path, unchecked=pacemaker.why)
-    # `session` is set if the text is a series of commands for the crm shell.
     if file.session is not None:
         return Verdict(path, unchecked="these are commands, not a whole configuration")
     if not file.accepted:
@@ -486,7 +469,7 @@ def _prepare_configuration(subject: Subject, partner: Subject | None) -> Configu
         return Verdict(
             path, unchecked=f"placement depends on the nodes; add the output of {command}"
         )
-    corosync = partner.facts.get(Corosync) if partner is not None else None
+    corosync = corosync_subject.facts.get(Corosync) if corosync_subject is not None else None
     return Configuration(
         path,
         pacemaker,
@@ -522,7 +505,9 @@ def _current_locations(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple
 
     Stickiness keeps resources where they are, which may not be where they would first start."""
     state = subject.facts.get(ClusterState)
-    for resource in state.resources if isinstance(state, ClusterState) else ():
+    if not isinstance(state, ClusterState):
+        return
+    for resource in state.resources:
         if (
             len(resource.nodes) == 1
             and not resource.is_clone_instance
@@ -537,9 +522,6 @@ def _candidate_schemas(file: PacemakerFile) -> tuple[str, ...]:
         return (named,)
     # A configuration for one release may be simulated by another.
     return tuple(dict.fromkeys([newest_schema(file.targets.pacemaker), *SHIPPED_SCHEMAS]))
-
-
-# What happens when a node of a running cluster is lost, and whether the others can take over.
 
 
 def check_takeovers(
@@ -570,7 +552,7 @@ def check_takeovers(
         return Unknown("needs the status of a running cluster", Missing.NOT_RUNNING)
     members = [node for node in cluster.nodes if node.type == "member"]
     conf = corosync if isinstance(corosync, Corosync) else None
-    simulator = _LossSimulator(
+    simulator = LossSimulator(
         Configuration("", pacemaker, conf, file.cib, ()),
         scheduler,
         tuple(node.name for node in members),
@@ -591,7 +573,7 @@ class _TakeoverChecker:
 
     def __init__(
         self,
-        simulator: _LossSimulator,
+        simulator: LossSimulator,
         cluster: ClusterState,
         replications: Replications,
         readiness: Mapping[str, Readiness],
@@ -602,7 +584,6 @@ class _TakeoverChecker:
 
     def failover(self, lost: str, before: Transition) -> Failover:
         cluster = self.cluster
-        # `at_work` means that Pacemaker is still starting or stopping resources.
         if cluster.at_work or cluster.maintenance or not (cluster.dc and cluster.quorate):
             return Failover(
                 lost, unchecked=("the cluster is busy, in maintenance or without quorum",)
@@ -698,7 +679,6 @@ class _TakeoverChecker:
             all((copy.score or 0) <= 0 for copy in copies) for copies in self._replicas(name, lost)
         ):
             return OutageCause.REPLICATION
-        # `unfit` has the failed first probes, which keep a resource off a node.
         failed = [failure.resource for failure in (*cluster.failures, *cluster.unfit)]
         failed += (count.resource for count in cluster.fail_counts)
         if not ids.isdisjoint(map(without_instance_number, failed)):

@@ -1,12 +1,15 @@
 """Explains why a resource or node is in its state: changes a copy of the CIB, and asks the scheduler again.
 
-A goal is a wanted state, such as "'web' runs on alpha". An obstacle is something in the CIB, such as a ban,
-that may keep the cluster from reaching it. A claim is the statement to explain, such as "'web' is stopped".
+A goal is a wanted state, such as "'web' runs on alpha". An obstacle is something in the CIB, such as a
+ban, that may keep the cluster from reaching it. A claim is the statement to explain, such as "'web' is
+stopped".
 
-* This module describes the state of a resource or node, and chooses the goals that explain it.
-* `answer` has the types, says when a goal is reached, and puts the factors of a reason in order.
+* `resource` and `node` describe a state, and choose the goals that explain it. `claims` completes their
+  answers. `without_scheduler` answers if crm_simulate is missing.
+* `answer` has the types. `goals` says when a goal is reached, and `reasons` orders the factors of a reason.
 * `obstacles/` lists what may defeat a goal, with the commands that remove it.
-* `search` finds the obstacles that matter, and checks their remedies."""
+* `search` finds the obstacles that matter, and checks their remedies. `simulator` runs its simulations.
+* `down_reasons` searches for many stopped resources at once."""
 
 from __future__ import annotations
 
@@ -61,23 +64,23 @@ def explain_resource(search: Search, name: str, not_on: str = "") -> WhyAnswer:
     return question.explain_on(not_on) if not_on else question.explain()
 
 
-def _complete_answer(
-    search: Search, head: WhyAnswer, goals: ClaimsAndGoals = (), *, remedies: bool = True
+def complete_answer(
+    search: Search, partial_answer: WhyAnswer, goals: ClaimsAndGoals = (), *, remedies: bool = True
 ) -> WhyAnswer:
-    """Returns the partial answer `head`, completed by the details of the search and by its `topics`: an
-    explained claim for each goal that is not reached."""
+    """Returns the answer completed by the details of the search, and by an explained
+    claim for each goal that is not reached."""
     explained = (
         ExplainedClaim(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals
     )
     topics = tuple(topic for topic in explained if not topic.explanation.is_reached)
     simulator = search.simulator
     program = f"{CRM_SIMULATE} {simulator.version}".strip()
-    return head._replace(
+    return partial_answer._replace(
         topics=topics, assumed=simulator.assumed, scheduler=program, runs=simulator.runs
     )
 
 
-def _format_planned(entry: SummaryEntry) -> str:
+def format_planned(entry: SummaryEntry) -> str:
     resource = f"'{entry.resource}' " if entry.resource else ""
     place = f"from {entry.node} to {entry.destination}" if entry.destination else f"on {entry.node}"
     action = f"{entry.task} {resource}{place if resource else entry.node}"
@@ -103,16 +106,17 @@ class _ResourceQuestion:
         return is_placed(self.goal(aim, node), self.pacemaker, self.outcome.now)
 
     def answer(
-        self, state: str, text: str, *goals: tuple[str, Goal], well: bool = False
+        self, state: str, text: str, *goals: tuple[str, Goal], is_as_expected: bool = False
     ) -> WhyAnswer:
         """Returns the answer with a state and its text, and explains each goal that is not met.
 
-        `well` says that the resource is as it should be. If several nodes are then compared, no remedies
-        are searched."""
-        head = WhyAnswer(self.resource.id, "resource", state, text, well)
-        answer = _complete_answer(self.search, head, goals, remedies=not (well and goals[1:]))
+        If the resource is as expected and several nodes are compared, no remedies are searched."""
+        partial_answer = WhyAnswer(self.resource.id, "resource", state, text, is_as_expected)
+        answer = complete_answer(
+            self.search, partial_answer, goals, remedies=not (is_as_expected and goals[1:])
+        )
         explained = any(topic.explanation.reasons for topic in answer.topics)
-        notes = () if well else tuple(dict.fromkeys(self._notes(explained=explained)))
+        notes = () if is_as_expected else tuple(dict.fromkeys(self._notes(explained=explained)))
         return answer._replace(notes=notes[:MAX_NOTES])
 
     def _notes(self, *, explained: bool) -> Iterator[str]:
@@ -121,7 +125,7 @@ class _ResourceQuestion:
         planned, goal = self.outcome.planned, self.goal(Aim.RUNS)
         for entry in planned:
             if entry.task == "fence" and (not explained or entry.node in self._active_nodes()):
-                yield _format_planned(entry)
+                yield format_planned(entry)
         if explained:
             return
         for obstacle in history_obstacles(self.search.cluster, goal):
@@ -131,11 +135,11 @@ class _ResourceQuestion:
                 factor = obstacle.fact()
                 yield "; ".join((factor.text, *factor.details))
         yield from (
-            _format_planned(entry) for entry in planned if entry.resource in self.primitive_ids
+            format_planned(entry) for entry in planned if entry.resource in self.primitive_ids
         )
         related = constraint_distances(self.pacemaker, goal)
         others = (entry for entry in planned if entry.resource in related and entry.task != "start")
-        yield from map(_format_planned, sorted(others, key=lambda entry: related[entry.resource]))
+        yield from map(format_planned, sorted(others, key=lambda entry: related[entry.resource]))
 
     def _active_nodes(self, *, failed: bool = False) -> list[str]:
         """Returns the nodes where the resource is active; with `failed`, only where it has failed."""
@@ -240,7 +244,8 @@ class _ResourceQuestion:
 
     def _explain_change(self) -> WhyAnswer | None:
         """Returns the answer for a resource that is about to move or restart, or None."""
-        for aim in (Aim.RUNS, *[Aim.PROMOTED] * self.promotable):
+        aims = [Aim.RUNS, Aim.PROMOTED] if self.promotable else [Aim.RUNS]
+        for aim in aims:
             before, after = (
                 nodes_of(self.resource, placement, promoted=aim is Aim.PROMOTED)
                 for placement in (self.outcome.now, self.outcome.after)
@@ -272,19 +277,19 @@ class _ResourceQuestion:
         )
         hosts = self.search.cluster.hosts
         goals = []
-        # `candidates("")` returns all nodes, the available ones first.
-        for node in self.search.cluster.candidates("") if compare else ():
-            if not self.holds_now(Aim.RUNS, node):
-                if not (needs_cluster_node and hosts[node].type == "remote"):
-                    goals.append((f"it is not on {node}", self.goal(Aim.RUNS, node)))
-            elif self.promotable and not self.holds_now(Aim.PROMOTED, node):
-                goals.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
+        if compare:
+            for node in self.search.cluster.candidates():
+                if not self.holds_now(Aim.RUNS, node):
+                    if not (needs_cluster_node and hosts[node].type == "remote"):
+                        goals.append((f"it is not on {node}", self.goal(Aim.RUNS, node)))
+                elif self.promotable and not self.holds_now(Aim.PROMOTED, node):
+                    goals.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
         state = "promoted" if self.promotable else "running"
-        answer = self.answer(state, self.state_text, *goals[:MAX_COMPARED], well=True)
+        answer = self.answer(state, self.state_text, *goals[:MAX_COMPARED], is_as_expected=True)
+        if len(goals) <= 1:
+            return answer
         command = sh("hadoctor why {} --not-on NODE", self.resource.id)
-        return answer._replace(
-            notes=(f"for one node, with commands: {command}",) * (len(goals) > 1)
-        )
+        return answer._replace(notes=(f"for one node, with commands: {command}",))
 
 
 def explain_node(search: Search, name: str) -> WhyAnswer:
@@ -292,9 +297,9 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     node = next((node for node in cluster.outcome.state.nodes if node.name == name), None)
     if node is None:
         text = f"{name} is in the CIB, but the scheduler does not use it as a node"
-        return _complete_answer(search, WhyAnswer(name, "node", "unknown", text, False))
+        return complete_answer(search, WhyAnswer(name, "node", "unknown", text, False))
     notes = [
-        _format_planned(entry)
+        format_planned(entry)
         for entry in cluster.outcome.planned
         if entry.node == name and not entry.resource
     ]
@@ -315,30 +320,32 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
             goal, claim = Goal(Aim.RUNS, connection.id), f"'{connection.id}' does not run"
             needed = cluster.describe_resource(connection.id)
             text = f"the remote node {name} is {unavailable_state(node)}; it needs {needed}"
-        return _complete_answer(
+        return complete_answer(
             search, WhyAnswer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
         )
-    tops = [
+    services = [
         top
         for top in cluster.pacemaker.top_level_resources
         if not all(primitive.is_fencing for primitive in top.primitives())
     ]
-    if running := [top.id for top in tops if name in nodes_of(top, cluster.outcome.now)]:
+    if running := [top.id for top in services if name in nodes_of(top, cluster.outcome.now)]:
         text = f"{name} is online and runs {quoted(running, 8)}"
-        return _complete_answer(search, WhyAnswer(name, "node", "online", text, True, tuple(notes)))
+        return complete_answer(search, WhyAnswer(name, "node", "online", text, True, tuple(notes)))
     # A remote node cannot run the resource that another remote or guest node depends on.
-    others = [top for top in tops if node.type != "remote" or not any(map(remote_name, top.walk()))]
+    others = [
+        top for top in services if node.type != "remote" or not any(map(remote_name, top.walk()))
+    ]
     # Explain the resources that run elsewhere before those that are stopped.
     others.sort(key=lambda top: not nodes_of(top, cluster.outcome.now))
     goals = [(f"'{top.id}' is not there", Goal(Aim.RUNS, top.id, name)) for top in others]
     notes += [
-        _format_planned(entry)
+        format_planned(entry)
         for entry in cluster.outcome.planned
         if name in (entry.destination, entry.node)
     ]
     if goals[1:]:
         notes.append(sh("for one resource, with commands: hadoctor why RESOURCE --not-on {}", name))
-    head = WhyAnswer(
+    partial_answer = WhyAnswer(
         name,
         "node",
         "idle",
@@ -346,7 +353,7 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
         True,
         tuple(notes[-MAX_NOTES:]),
     )
-    return _complete_answer(search, head, goals[:MAX_COMPARED], remedies=not goals[1:])
+    return complete_answer(search, partial_answer, goals[:MAX_COMPARED], remedies=not goals[1:])
 
 
 def unavailable_state(node: NodeState) -> str:
@@ -362,9 +369,6 @@ def unavailable_state(node: NodeState) -> str:
     return next((state for state, applies in states.items() if applies), "unhealthy")
 
 
-# Answers without the scheduler: only the state, and the reasons that are certain.
-
-
 def _fallback_notes(error: str) -> tuple[str, ...]:
     return (f"the scheduler was not asked, so reasons may be missing: {error}",)
 
@@ -373,19 +377,20 @@ def explain_resource_without_scheduler(
     pacemaker: Pacemaker, state: ClusterState, name: str, not_on: str, error: str
 ) -> WhyAnswer:
     resource, placement = pacemaker.resources[name], idle_outcome(state).now
-    text, word = f"'{name}' {describe_placement(resource, placement)}", "running"
+    text, state_word = f"'{name}' {describe_placement(resource, placement)}", "running"
     down = [WhyDownQuestion(id_) for id_ in primitive_ids(resource) if id_ not in placement]
     if down:
-        word = "stopped"
+        state_word = "stopped"
     elif not is_placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
-        text, word = f"{text}; no reason found why it is not on {not_on}", "elsewhere"
+        text, state_word = f"{text}; no reason found why it is not on {not_on}", "elsewhere"
     elif resource.promotable:
-        word = (
+        state_word = (
             "promoted"
             if is_placed(Goal(Aim.PROMOTED, name), pacemaker, placement)
             else "unpromoted"
         )
-        down = [WhyDownQuestion(primitive_ids(resource)[0], promoted=True)] * (word == "unpromoted")
+        if state_word == "unpromoted":
+            down = [WhyDownQuestion(primitive_ids(resource)[0], promoted=True)]
     if down:
         text += f": {DownExplainer(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (
@@ -394,20 +399,22 @@ def explain_resource_without_scheduler(
         for failure in state.failures
         if without_instance_number(failure.resource) in primitive_ids(resource)
     )
-    well = word in ("running", "promoted")
-    return WhyAnswer(name, "resource", word, text, well, (*failures, *_fallback_notes(error)))
+    is_as_expected = state_word in ("running", "promoted")
+    return WhyAnswer(
+        name, "resource", state_word, text, is_as_expected, (*failures, *_fallback_notes(error))
+    )
 
 
 def explain_node_without_scheduler(state: ClusterState, name: str, error: str) -> WhyAnswer:
     node = next((node for node in state.nodes if node.name == name), None)
-    word = (
+    state_word = (
         "unknown" if node is None else "online" if is_available(node) else unavailable_state(node)
     )
     return WhyAnswer(
         name,
         "node",
-        word,
-        f"the state of {name} is: {word}",
-        word == "online",
+        state_word,
+        f"the state of {name} is: {state_word}",
+        state_word == "online",
         _fallback_notes(error),
     )

@@ -1,4 +1,4 @@
-"""The goals and results of `hadoctor why`, and the functions that check a goal and word a reason.
+"""The goals and results of `hadoctor why`.
 
 The search in `search.py` takes a goal, such as "'web' runs on alpha", and asks the scheduler which factors
 of the CIB defeat it. The texts in the results are for people; code reads the other fields."""
@@ -113,8 +113,7 @@ class FactorChain(NamedTuple):
     summary: str
     """A clause that can follow "because"."""
     facts: tuple[Factor, ...]
-    """The factors, beginning at the resource of the goal. The field is named after its key in the JSON
-    output."""
+    """The factors, beginning at the resource of the goal."""
 
 
 class RemedyStep(NamedTuple):
@@ -182,8 +181,6 @@ class WhyAnswer(NamedTuple):
     runs: int = 0
     """The number of simulations that the search has run."""
 
-
-# How resources are related, and how the factors of a reason lead from one to the next.
 
 UNRELATED_DISTANCE = 10**6
 """The distance of a resource that no chain of constraints ties to the goal; larger than any real one."""
@@ -266,11 +263,12 @@ def _with_implicit_links(
             earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
         ):
             yield _group_factor(*relatives[0])
-        for resource in () if relatives else named:
-            if node := remote_name(resource):
-                what = "its connection" if is_connection(resource) else "its virtual machine"
-                text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
-                yield Factor(FactorKind.CONNECTION, text, resource.span, (resource.id,), node)
+        if not relatives:
+            for resource in named:
+                if node := remote_name(resource):
+                    what = "its connection" if is_connection(resource) else "its virtual machine"
+                    text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
+                    yield Factor(FactorKind.CONNECTION, text, resource.span, (resource.id,), node)
         mentioned += (
             named
             if factor.kind.is_dependency
@@ -305,9 +303,6 @@ def _summarize_factors(goal: Goal, factors: Sequence[Factor]) -> str:
     ):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"
-
-
-# When a goal is reached, and how to say where a resource is.
 
 
 def primitive_ids(resource: Resource) -> list[str]:

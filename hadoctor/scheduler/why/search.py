@@ -25,14 +25,16 @@ from hadoctor.scheduler.graph import TransitionOutcome, idle_outcome, predict_tr
 from hadoctor.scheduler.preview import Situation, minimal_subset, settle
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.start import FEATURE_SET
-from hadoctor.scheduler.why import answer
 from hadoctor.scheduler.why.answer import (
+    UNRELATED_DISTANCE,
     Aim,
     Factor,
     FactorKind,
     Goal,
     GoalExplanation,
     Remedy,
+    build_reason,
+    constraint_distances,
     describe_placement,
     is_reached,
     nodes_of,
@@ -51,7 +53,7 @@ MAX_VARIANTS = 6
 
 
 class Search:
-    """Explains any number of goals in one cluster, with at most `runs` simulations in total.
+    """Explains any number of goals in one cluster, with at most `max_runs` simulations in total.
 
     Raises SchedulerError if the scheduler cannot read the CIB."""
 
@@ -96,7 +98,7 @@ class Search:
             if any(factor.kind is not FactorKind.NO_PREFERENCE for factor in factors)
         ]
         reasons = (
-            answer.build_reason(self.cluster.pacemaker, goal, factors)
+            build_reason(self.cluster.pacemaker, goal, factors)
             for factors in relevant or all_factors
         )
         return GoalExplanation(goal, False, tuple(reasons), tuple(confirmed), limit)
@@ -133,8 +135,6 @@ class _GoalSearch:
         # If the goal holds after one transition and fails later, only settled simulations can show why.
         self.settled = at_once
         return self.holds([], settled=True)
-
-    # Reasons
 
     def is_lasting(self) -> bool:
         """Returns whether the goal still holds once the cluster has settled without these reasons.
@@ -177,7 +177,7 @@ class _GoalSearch:
         """Returns obstacles without which the goal is reached, the closest first; empty if there is no such
         set."""
         cluster, goal = self.simulator.cluster, self.goal
-        distances = answer.constraint_distances(self.pacemaker, goal)
+        distances = constraint_distances(self.pacemaker, goal)
 
         def distance(obstacle: Obstacle) -> float:
             # For a goal of a node, the failures on that node are closest.
@@ -190,7 +190,7 @@ class _GoalSearch:
             # An obstacle without resources, such as a standby, comes after those of the goal's resource
             # (0), and before those of its neighbours (1).
             return min(
-                (distances.get(id_, answer.UNRELATED_DISTANCE) for id_ in obstacle.resources),
+                (distances.get(id_, UNRELATED_DISTANCE) for id_ in obstacle.resources),
                 default=0.5,
             )
 
@@ -202,9 +202,7 @@ class _GoalSearch:
             *dependency_obstacles(cluster),
         ]
         obstacles.sort(key=lambda obstacle: (distance(obstacle), obstacle.kind))
-        related = [
-            obstacle for obstacle in obstacles if distance(obstacle) < answer.UNRELATED_DISTANCE
-        ]
+        related = [obstacle for obstacle in obstacles if distance(obstacle) < UNRELATED_DISTANCE]
         # Lifting the obstacles of other resources may let them start and take the place of the goal's
         # resource. So the last choice lifts only the dependencies, and the obstacles that are closer than
         # any neighbour.
@@ -222,8 +220,6 @@ class _GoalSearch:
             sufficient = next(filter(self.holds_without, choices), None)
         return sufficient or []
 
-    # Remedies
-
     def remedies(self) -> Iterator[Remedy]:
         """Yields the best remedy, and then others that differ from it in one step."""
         plan: dict[Obstacle, RemedyOption | None] = dict.fromkeys(self.reasons)
@@ -234,7 +230,7 @@ class _GoalSearch:
         seen = set()
         for options in self._plans(plan):
             # Drop each step without which the goal is still reached.
-            for option in options[::-1] if options[1:] else ():
+            for option in options[::-1]:
                 others = [other for other in options if other is not option]
                 options = (
                     others if others and self.holds([other.edit for other in others]) else options
@@ -354,8 +350,8 @@ class _GoalSearch:
                 for resource in self._started_resources(last)
             )
         steps = tuple(option.step for option in options)
-        # These are the replicas that the remedy promotes although their service has not confirmed that their
-        # data is current. `replication.kind` is empty if the service cannot be asked at all.
+        # These are the replicas that the remedy promotes although their service, which can be asked, has not
+        # confirmed that their data is current.
         unverified = (
             f"the replica of '{id_}' on {copy.node} has all data; if not, this loses some"
             for id_, replication in self.simulator.cluster.replications.by_id.items()
@@ -386,14 +382,17 @@ class _GoalSearch:
         """Describes what the remedy disturbs, beyond what the cluster does anyway."""
         resource = self.pacemaker.resources.get(self.goal.resource)
         goal_ids = {member.id for member in resource.walk()} if resource else set()
-        # `entry[:3]` is the task, the resource and the node.
-        pending = {entry[:3] for entry in self.simulator.outcome(()).planned if not entry.blocked}
+        pending = {
+            (entry.task, entry.resource, entry.node)
+            for entry in self.simulator.outcome(()).planned
+            if not entry.blocked
+        }
         by_task: dict[str, dict[str, None]] = {}
         for entry in outcome.planned:
             harmless = (
                 entry.blocked
                 or entry.task in ("start", "promote", "reload")
-                or entry[:3] in pending
+                or (entry.task, entry.resource, entry.node) in pending
             )
             if (
                 not harmless
@@ -412,12 +411,14 @@ each action. This much takes about half a second; a larger transition is judged 
 
 
 class CibSimulator:
-    """Runs the scheduler on edited copies of one CIB, at most `runs` times, and caches the outcomes.
+    """Runs the scheduler on edited copies of one CIB, at most `max_runs` times, and caches the outcomes.
 
     Raises SchedulerError if the scheduler cannot read the CIB, and later when a limit is reached."""
 
-    def __init__(self, scheduler: Scheduler, situation: Situation, shell: Shell, runs: int) -> None:
-        self._scheduler, self._max_runs = scheduler, runs
+    def __init__(
+        self, scheduler: Scheduler, situation: Situation, shell: Shell, max_runs: int
+    ) -> None:
+        self._scheduler, self._max_runs = scheduler, max_runs
         self._outcomes: dict[tuple[frozenset[CibEdit], bool], TransitionOutcome] = {}
         self._by_cib: dict[tuple[bytes, bool], TransitionOutcome] = {}
         """The same outcomes by the digest of their CIB, as different edits may give the same CIB."""
@@ -500,8 +501,6 @@ class CibSimulator:
         )
         return idle_outcome(final.state)._replace(stopping=frozenset(stopping), fenced=final.fenced)
 
-
-# The search for many resources at once, with one line for each reason.
 
 RUN_LIMIT_RANGE = range(20, 101)
 """The bounds for the number of scheduler runs. Within them, `MAX_TOTAL_BYTES` decides."""

@@ -1,10 +1,14 @@
 """Predicts what a change would make Pacemaker do. This module has the types of the result.
 
-* `predict` is the entry point, and decides whether a text replaces the configuration or adds to it.
-* `script` goes through a list of commands; `crm` and `pcs` apply each command to a `draft`,
-  which is the configuration before it is committed.
-* `trial` applies each commit to a simulated cluster, and finds the edits that cause each action.
-* `status` does what agents and the controller would do between two transitions."""
+* `predict` is the entry point. `proposed_change` decides whether a text replaces the configuration or adds
+  to it, and `load_text` applies it.
+* `commands` lists the commands of a script, and `script` goes through them, except for the
+  `harmless_commands`.
+* `crm`, `pcs` and `pacemaker_tools` apply each command to a `draft`, which is the configuration before it is
+  committed. `object_edits` and `operations` have the changes that they make.
+* `simulated_cluster` takes each commit. `reaction` simulates it, with the actions that `graph_summary` reads,
+  and `action_causes` finds the edits that cause each action.
+* `simulated_status` does what agents and the controller would do between two transitions."""
 
 from __future__ import annotations
 

@@ -79,45 +79,42 @@ _UNKNOWN_EFFECT = "the effect of this crm command on the cluster is unknown"
 def is_read_only_crm(words: Sequence[str]) -> bool:
     """Returns whether a command that begins with these words changes nothing, whatever follows."""
     has_level = bool(words and (_LEVEL.fullmatch(words[0]) or words[0] in ("cluster", "corosync")))
-    # Check the first word after the level; as an index, `has_level` is 0 or 1.
-    return not _READ_ONLY_VERBS.isdisjoint(words[has_level:][:1])
+    after_level = words[1:] if has_level else words
+    return not _READ_ONLY_VERBS.isdisjoint(after_level[:1])
 
 
 class CrmInterpreter:
     """One run of the crm shell.
 
-    `force` is the shell's option `--force`. If the input is a file for `load update`, `loads` has the ids
-    that it defines, which may replace existing objects; otherwise `loads` is empty. `at_top` says that the
-    commands are the arguments of `crm`. There, `node NAME` is a command of the level `node`, and does not
-    define a node.
-    """
+    `force` is the shell's option `--force`. `loaded_ids` are the ids that a file for `load update` defines,
+    which may replace existing objects. In commands `from_arguments` of `crm`, `node NAME` is a command of the
+    level `node`, and does not define a node."""
 
     def __init__(
         self,
         draft: ConfigurationDraft,
         *,
         force: bool = False,
-        loads: Collection[str] = (),
-        at_top: bool = False,
+        loaded_ids: Collection[str] = (),
+        from_arguments: bool = False,
     ) -> None:
-        self.draft, self.force, self.loads, self.at_top = draft, force, loads, at_top
+        self.draft, self.force = draft, force
+        self.loaded_ids, self.from_arguments = loaded_ids, from_arguments
         self.level = CONFIGURE
-        # The dialect is what the parser must know about this shell: its release, whether it reads commands
-        # or a file, and the lists of values that the schema allows.
         lists = schema_values(schema_version_text(newest_schema(draft.targets.pacemaker)))
-        self.dialect = Dialect(draft.targets.crmsh, session=not loads, schema_values=lists)
+        self.dialect = Dialect(draft.targets.crmsh, session=not loaded_ids, schema_values=lists)
 
     def run(self, statement: Statement) -> None:
         """Applies one statement. Raises RejectedError if the shell would refuse it, and UnpredictableError
         if its effect is unknown."""
         words, at = [word.text for word in statement.words], statement.span
         level, level_words = self.level, 0
-        if match := _LEVEL.fullmatch(words[0]) if words and not self.loads else None:
+        if match := _LEVEL.fullmatch(words[0]) if words and not self.loaded_ids else None:
             named_level = CONFIGURE if match[1] else "resource" if match[2] else "node"
             if not words[1:]:
                 self.level = named_level
                 return
-            if named_level == CONFIGURE or words[1] in _VERBS[named_level] or self.at_top:
+            if named_level == CONFIGURE or words[1] in _VERBS[named_level] or self.from_arguments:
                 level, level_words = named_level, 1
         verb, *arguments = words[level_words:] or [""]
         if verb in _COMMITTING_VERBS:
@@ -131,14 +128,12 @@ class CrmInterpreter:
             self.draft.commit(at)
             (self._run_resource if level == "resource" else self._run_node)(verb, arguments, at)
             self.draft.commit(at)
-        elif verb in COMMANDS and not self.loads:
+        elif verb in COMMANDS and not self.loaded_ids:
             self._run_configure(verb, arguments, at)
         elif verb in ("cluster", "corosync", "maintenance", "options", "site", "script", "sbd"):
             raise UnpredictableError(_UNKNOWN_EFFECT)
         else:
             self._define_object(statement._replace(words=statement.words[level_words:]))
-
-    # The `configure` level
 
     def _define_object(self, statement: Statement) -> None:
         element = read_statement(statement, self.dialect)
@@ -149,10 +144,10 @@ class CrmInterpreter:
         exists = element.tag not in (*OPTION_SETS, "node") and self.draft.cib.find(
             element.id, *KINDS
         )
-        if exists and not self.loads:
+        if exists and not self.loaded_ids:
             raise ExistsError(element.id)
         self._generate_ids(element)
-        put_object(self.draft, element, self.loads)
+        put_object(self.draft, element, self.loaded_ids)
 
     def _generate_ids(self, element: Element) -> None:
         """Gives the element the ids that the shell generates."""
@@ -256,8 +251,6 @@ class CrmInterpreter:
             raise RejectedError(f"'{path[0]}' does not have exactly one '{name}'")
         self.draft.cib.update(matches[0], {path[2] if path[2:] else "value": value})
 
-    # The `resource` and `node` levels
-
     def _set_meta(self, names: Sequence[str], name: str, value: str, at: Span) -> None:
         """Sets a meta attribute and commits. It is set on the outermost resource, except for a member of a
         group."""
@@ -268,10 +261,9 @@ class CrmInterpreter:
                 resource = self.draft.resource(id_)
                 if cib.parent(resource).tag != "group":
                     resource = (resource, *resources.enclosing_resources(cib, resource))[-1]
-                for member in (
-                    resources.members(resource) if resource.tag in resources.CLONES else ()
-                ):
-                    resources.set_meta(cib, member, name, "", at)
+                if resource.tag in resources.CLONES:
+                    for member in resources.members(resource):
+                        resources.set_meta(cib, member, name, "", at)
                 resources.set_meta(cib, resource, name, value, at)
                 group_members = (
                     child

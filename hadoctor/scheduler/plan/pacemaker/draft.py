@@ -1,5 +1,4 @@
-"""The uncommitted configuration of a prediction, and the changes that commands of the two shells, crmsh and
-pcs, make to it."""
+"""The uncommitted configuration of a prediction, and the errors of the commands that change it."""
 
 from __future__ import annotations
 
@@ -132,19 +131,19 @@ def unknown_name_error(kind: str, name: str, section: Element) -> RejectedError:
     return RejectedError(f"unknown {kind} '{name}'{did_you_mean(suggest(name, names))}")
 
 
-# Changes to the objects of a configuration, as the crm shell makes them.
-
 MEMBER_TAG = "crmsh-ref"
 """The tag with which the parser of crm statements refers to a member of a group or clone."""
 _REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "reference")
 """The attributes that can hold the id of a resource, as in a constraint."""
 
 
-def put_object(draft: ConfigurationDraft, element: Element, moves: Collection[str] = ()) -> None:
+def put_object(
+    draft: ConfigurationDraft, element: Element, replaced_containers: Collection[str] = ()
+) -> None:
     """Adds an object, or replaces the one with its id. Settings and nodes are merged.
 
-    `moves` has the ids of the groups and clones that the same file replaces too. The object may take
-    members from those; taking a member from any other one raises RejectedError."""
+    The object may take members from the `replaced_containers`, the groups and clones that the same file
+    replaces too. Taking a member from any other one raises RejectedError."""
     cib = draft.cib
     if element.tag in DEFAULTS:
         for nvset in element.children:
@@ -160,7 +159,7 @@ def put_object(draft: ConfigurationDraft, element: Element, moves: Collection[st
         cib.remove(cib.section(element.tag))
         cib.insert(element, cib.configuration)
     else:
-        _replace_object(draft, element, moves)
+        _replace_object(draft, element, replaced_containers)
 
 
 def _merge_node(cib: Cib, node: Element) -> None:
@@ -195,11 +194,13 @@ def _merge_pairs(cib: Cib, existing: Element | None, new: Element, parent: Eleme
         cib.insert(child, existing)
 
 
-def _replace_object(draft: ConfigurationDraft, element: Element, moves: Collection[str]) -> None:
+def _replace_object(
+    draft: ConfigurationDraft, element: Element, replaced_containers: Collection[str]
+) -> None:
     cib, replacement = draft.cib, copy_without_children(element)
     for name in (member.id for member in element.all(MEMBER_TAG)):
         container = cib.parent(draft.resource(name))
-        if name == element.id or container.id not in ("", element.id, *moves):
+        if name == element.id or container.id not in ("", element.id, *replaced_containers):
             raise RejectedError(f"'{name}' is already in '{container.id or name}'")
     parent, index = cib.section(KINDS[element.tag].section), None
     if old := cib.find(element.id, *KINDS):
@@ -211,7 +212,7 @@ def _replace_object(draft: ConfigurationDraft, element: Element, moves: Collecti
     cib.insert(replacement, parent, index)
     for child in element.children:
         if child.tag in RESOURCES:
-            _replace_object(draft, child, moves)
+            _replace_object(draft, child, replaced_containers)
         if child.tag in (MEMBER_TAG, *RESOURCES):
             cib.move(draft.resource(child.id), replacement)
         else:
@@ -226,7 +227,7 @@ def delete_object(cib: Cib, element: Element) -> None:
         cib.move(member, cib.section("resources"))
     for resource in resources.with_descendants(deleted):
         if members:
-            _rename_references(cib, resource.id, members[0].id, lists=False)
+            _rename_references(cib, resource.id, members[0].id, in_sets_and_tags=False)
         resources.remove_references(cib, resource.id)
     cib.remove(deleted)
     # A constraint between a container and its first member now names that member twice. Drop it.
@@ -237,18 +238,18 @@ def delete_object(cib: Cib, element: Element) -> None:
 
 
 def rename_object(cib: Cib, element: Element, name: str) -> None:
-    _rename_references(cib, element.id, name, lists=True)
+    _rename_references(cib, element.id, name, in_sets_and_tags=True)
     cib.update(element, {"id": name})
 
 
-def _rename_references(cib: Cib, old: str, new: str, *, lists: bool) -> None:
-    """Updates the references to `old`. With `lists`, this includes the members of sets and tags."""
+def _rename_references(cib: Cib, old: str, new: str, *, in_sets_and_tags: bool) -> None:
+    """Updates the references to `old`."""
     for element in cib.references_to(old):
-        keys = ("id",) if lists and element.tag in REFERENCE_TAGS else _REFERENCE_ATTRIBUTES
+        keys = (
+            ("id",) if in_sets_and_tags and element.tag in REFERENCE_TAGS else _REFERENCE_ATTRIBUTES
+        )
         cib.update(element, {key: new for key in keys if element.get(key) == old})
 
-
-# The commands that operate a cluster, which both shells leave to crm_resource and crm_attribute.
 
 LIFETIME_ASSUMPTION = "a constraint with a lifetime does not expire"
 SET_TAGS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "utilization"}
@@ -291,7 +292,8 @@ def move_resource(
     with draft.command(at):
         _remove_by_id(draft, [f"cli-prefer-{name}", f"cli-ban-{name}-on-{node}"])
         _add_location(draft, f"cli-prefer-{name}", name, node, "INFINITY", promoted, at)
-        for current_node in current_nodes if force and len(current_nodes) == 1 else ():
+        if force and len(current_nodes) == 1:
+            (current_node,) = current_nodes
             _add_location(
                 draft,
                 f"cli-ban-{name}-on-{current_node}",

@@ -56,13 +56,12 @@ _UNKNOWN_EFFECT = "the effect of this pcs command on the cluster is unknown"
 def is_read_only_pcs(words: Sequence[str], *, is_truncated: bool = False) -> bool:
     """Returns whether a command changes nothing. `is_truncated` means that unknown words follow."""
     line = " ".join(word for word in words if not word.startswith("-"))
+    if not is_truncated:
+        return bool(_READ_ONLY_COMMAND.fullmatch(line))
     # `x` stands for any unknown word. The unknown words could also complete `cluster config update`, which
     # changes corosync.conf, so that is tried too where it can follow.
     suffixes = (" x", " update x") if line in ("", "cluster config") else (" x",)
-    return all(
-        _READ_ONLY_COMMAND.fullmatch(line + suffix)
-        for suffix in (suffixes if is_truncated else ("",))
-    )
+    return all(_READ_ONLY_COMMAND.fullmatch(line + suffix) for suffix in suffixes)
 
 
 def is_for_corosync(words: Sequence[str]) -> bool:
@@ -71,12 +70,10 @@ def is_for_corosync(words: Sequence[str]) -> bool:
 
 
 class PcsInterpreter:
-    """Interprets a sequence of pcs commands.
+    """Interprets a sequence of pcs commands."""
 
-    `corosync` says whether the commands for corosync.conf are predicted separately."""
-
-    def __init__(self, draft: ConfigurationDraft, *, corosync: bool) -> None:
-        self.draft, self.corosync = draft, corosync
+    def __init__(self, draft: ConfigurationDraft, *, corosync_predicted_separately: bool) -> None:
+        self.draft, self.corosync_predicted_separately = draft, corosync_predicted_separately
         self.files: dict[str, tuple[ConfigurationDraft, int]] = {}
         """Each copy of the CIB, with the number of commits before it was made."""
 
@@ -98,7 +95,7 @@ class PcsInterpreter:
         elif words[:2] == ["cluster", "cib-push"]:
             self._push(words[2:], invocation.at)
         elif _READ_ONLY_COMMAND.fullmatch(line) or (
-            self.corosync and _COROSYNC_COMMAND.match(line)
+            self.corosync_predicted_separately and _COROSYNC_COMMAND.match(line)
         ):
             return
         elif file is None:

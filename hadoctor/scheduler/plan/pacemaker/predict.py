@@ -41,7 +41,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
     put_object,
     refusal_note,
 )
-from hadoctor.scheduler.plan.pacemaker.script import Commands, ScriptInterpreter, commands
+from hadoctor.scheduler.plan.pacemaker.script import Commands, ScriptInterpreter, read_commands
 from hadoctor.scheduler.plan.pacemaker.status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.plan.pacemaker.trial import (
     SimulatedCluster,
@@ -100,7 +100,7 @@ def predict(
         return PredictionResult(PacemakerPrediction(load_mode, unknown=problems), before, before)
     try:
         version = scheduler.version()
-        simulation = _start_trial(scheduler, old, change, version)
+        simulation = _start_simulation(scheduler, old, change, version)
     except SchedulerError as error:
         return PredictionResult(
             PacemakerPrediction(load_mode, unknown=(PredictionNote(str(error)),)), before, before
@@ -154,10 +154,14 @@ def _apply(
     """Applies the change to the draft.
 
     Raises ExistsError for a new version of the script that has built the cluster."""
-    builds = (
+    may_be_new_version = (
         mode is LoadMode.COMMANDS and change.text is not None and is_new_version(change.text, old)
     )
-    script = ScriptInterpreter(draft, corosync=change.corosync, builds=builds)
+    script = ScriptInterpreter(
+        draft,
+        corosync_predicted_separately=change.corosync_predicted_separately,
+        may_be_new_version=may_be_new_version,
+    )
     if change.text and mode is not LoadMode.COMMANDS:
         load_text(draft, change.text, mode)
         if isinstance(change.commands, Commands):
@@ -170,12 +174,12 @@ def _apply(
 
 def _baseline_problems(old: OldCluster) -> Iterator[PredictionNote]:
     """Yields the reasons why the current configuration cannot be the basis of a prediction."""
-    pacemaker, file, template = old.text
+    pacemaker, file, is_template = old.text
     if old.live and not has_status(file):
         yield PredictionNote(
             "Pacemaker is not running; to compare with its stored CIB, use --against"
         )
-    elif template or not pacemaker.is_fully_parsed or file.undefined_names:
+    elif is_template or not pacemaker.is_fully_parsed or file.undefined_names:
         yield PredictionNote(
             "the current configuration is incomplete", origin(file.source.span(0, 0))
         )
@@ -186,7 +190,7 @@ def _baseline_problems(old: OldCluster) -> Iterator[PredictionNote]:
             yield PredictionNote(f"the current configuration is not valid: {text}", at)
 
 
-def _start_trial(
+def _start_simulation(
     scheduler: Scheduler, old: OldCluster, change: ProposedChange, version: str
 ) -> SimulatedCluster:
     """Returns the simulated cluster in its state before the change."""
@@ -200,15 +204,14 @@ def _start_trial(
         without_maintenance_settings(pacemaker.configuration), pacemaker.target
     )
     working = Pacemaker(simplified, pacemaker.target, notation="cib")
-    # The situation is a CIB with a status. If the file has none, one is made up, and `initial.assumed` lists
-    # the assumptions behind it.
+    # If the file has no status, one is made up, with assumptions.
     initial = build_situation(scheduler, working, file, Facts({}), old.collected_at)
-    status = SimulatedStatus(parse_xml(initial.cib), assumed=bool(initial.assumed))
+    status = SimulatedStatus(parse_xml(initial.cib), is_made_up=bool(initial.assumed))
     if old.collected_at:
         status.attributes.setdefault("execution-date", str(int(old.collected_at)))
     assumed += _adapt_to_scheduler(status, version)
-    if initial.assumed:
-        for node in change.text.pacemaker.members if change.text else ():
+    if initial.assumed and change.text:
+        for node in change.text.pacemaker.members:
             status.join(node.id or node.name or "", node.name or "")
     # A password that the input shows as asterisks no longer fits the digests in the status, so the restart
     # digests of such resources are calculated again.
@@ -369,8 +372,6 @@ def _simulate_losses(
     return simulate_losses(configuration, on=old.route)
 
 
-# Decides whether a text replaces the configuration or is applied to it, and does that.
-
 AUTOMATIC_PROPERTIES = frozenset(
     "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
 )
@@ -387,8 +388,7 @@ class ConfigurationText(NamedTuple):
 
     pacemaker: Pacemaker
     file: PacemakerFile
-    template: bool = False
-    """Whether the text is a template with placeholders."""
+    is_template: bool = False
 
 
 class ProposedChange(NamedTuple):
@@ -397,8 +397,7 @@ class ProposedChange(NamedTuple):
     text: ConfigurationText | None
     commands: Commands | Source | None
     """The commands of a script, a document or a playbook; or input for the crm shell."""
-    corosync: bool = False
-    """Whether the commands for corosync.conf are predicted separately."""
+    corosync_predicted_separately: bool = False
 
 
 def read_change(
@@ -408,7 +407,7 @@ def read_change(
 
     `texts` are the configurations in the source."""
     text = texts[0] if texts else None
-    script: Commands | Source | None = commands(source, any_script=not (text or corosync))
+    script: Commands | Source | None = read_commands(source, any_script=not (text or corosync))
     if script is None and (text is None or text.file.notation == CRM):
         is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (text and text.file.session)
         script = source if is_batch and (text or not corosync) else None
@@ -431,7 +430,7 @@ def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
         return LoadMode.COMMANDS
     new, file, _ = change.text
     if file.notation == CIB:
-        return LoadMode.REPLACE if not _is_generated(new.configuration) else LoadMode.UPDATE
+        return LoadMode.REPLACE if not is_generated_wrapper(new.configuration) else LoadMode.UPDATE
     # A text that may have further statements, or that refers to names it does not define, is only a part.
     if HiddenParts.STATEMENTS in new.hidden_parts or file.undefined_names:
         return LoadMode.UPDATE
@@ -453,16 +452,16 @@ def is_new_version(text: ConfigurationText, old: ConfigurationText) -> bool:
     return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * repeated)
 
 
-def _is_generated(element: Element) -> bool:
+def is_generated_wrapper(element: Element) -> bool:
     """Returns whether the XML reader has generated the element, to wrap a bare section or object."""
     return element.start == element.end
 
 
 def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:
     """Applies a whole text in one commit."""
-    simulation, (new, file, template) = draft.simulation, text
+    simulation, (new, file, is_template) = draft.simulation, text
     at = file.source.span(0, 0)
-    if template:
+    if is_template:
         simulation.unknown.append(
             PredictionNote("it has placeholders: pass the rendered file", origin(at))
         )
@@ -498,7 +497,7 @@ def _update(draft: ConfigurationDraft, configuration: Element, *, whole_sections
 
     With `whole_sections`, a section replaces that of the cluster, as with `cibadmin --replace --scope`."""
     for section in configuration.children:
-        if whole_sections and not _is_generated(section):
+        if whole_sections and not is_generated_wrapper(section):
             draft.cib.remove(draft.cib.section(section.tag))
             draft.cib.insert(section, draft.cib.configuration)
         elif section.tag in (*DEFAULTS, "fencing-topology"):

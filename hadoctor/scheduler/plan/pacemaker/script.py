@@ -54,16 +54,22 @@ _RANKS = {kind.keyword: kind.rank for kind in KINDS.values()}
 class ScriptInterpreter:
     """Applies the commands of a script to a draft.
 
-    `builds` says whether this may be a new version of the script that built the cluster. If such a script
-    creates an object that already exists, ExistsError is raised instead of being turned into a note.
-    `corosync` says whether the commands for corosync.conf are predicted separately."""
+    If the script `may_be_new_version` of the one that built the cluster, and creates an object that already
+    exists, ExistsError is raised instead of being turned into a note."""
 
     def __init__(
-        self, draft: ConfigurationDraft, *, corosync: bool = False, builds: bool = False
+        self,
+        draft: ConfigurationDraft,
+        *,
+        corosync_predicted_separately: bool = False,
+        may_be_new_version: bool = False,
     ) -> None:
         self.draft, self.simulation = draft, draft.simulation
-        self.pcs, self.session = PcsInterpreter(draft, corosync=corosync), CrmInterpreter(draft)
-        self._builds = builds
+        self.pcs = PcsInterpreter(
+            draft, corosync_predicted_separately=corosync_predicted_separately
+        )
+        self.session = CrmInterpreter(draft)
+        self._may_be_new_version = may_be_new_version
         self._branches: dict[int, int] = {}
         """Maps the number of each `if` or `case` to the number of the branch that is followed, which is its
         first branch with a cluster command.
@@ -97,7 +103,7 @@ class ScriptInterpreter:
             self.pcs.finish()
 
     def load(
-        self, source: Source, *, update: bool, force: bool = False, at_top: bool = False
+        self, source: Source, *, update: bool, force: bool = False, from_arguments: bool = False
     ) -> None:
         """Applies input for the crm shell. With `update`, these are statements in any order, as for `load
         update`."""
@@ -115,7 +121,9 @@ class ScriptInterpreter:
                     statement.words[0].text if statement.words else "", 9
                 )
             )
-        shell = CrmInterpreter(self.draft, force=force, loads=ids, at_top=at_top)
+        shell = CrmInterpreter(
+            self.draft, force=force, loaded_ids=ids, from_arguments=from_arguments
+        )
         for statement in statements:
             with self._errors_as_notes(statement.span):
                 shell.run(statement)
@@ -148,7 +156,7 @@ class ScriptInterpreter:
         except UnpredictableError as error:
             self.simulation.unknown.append(PredictionNote(str(error), origin(at)))
         except RejectedError as error:
-            if self._builds and isinstance(error, ExistsError):
+            if self._may_be_new_version and isinstance(error, ExistsError):
                 raise
             # A command with a condition or an `||` does not always run: the script expects that it may not
             # apply. Its refusal is therefore only a warning.
@@ -172,7 +180,9 @@ class ScriptInterpreter:
 
     def _run_call(self, call: Call, source: Source, at: Span) -> None:
         name, arguments = call.program.name, call.program.arguments
-        if changes_files(call, corosync=self.pcs.corosync):
+        if changes_files(
+            call, corosync_predicted_separately=self.pcs.corosync_predicted_separately
+        ):
             raise UnpredictableError("it changes a file that the cluster or the kernel depends on")
         if is_harmless(call):
             return
@@ -189,7 +199,7 @@ class ScriptInterpreter:
         # Skip a command that only reads. A fully known command of crm or pcs goes on to its interpreter
         # even then, which checks it, and makes a copy for `pcs cluster cib`.
         if (name in PACEMAKER_TOOLS or not is_known) and _is_read_only(
-            name, texts[:known_count], cut=not is_known
+            name, texts[:known_count], is_truncated=not is_known
         ):
             return
         if not is_known:
@@ -237,7 +247,7 @@ class ScriptInterpreter:
             self.load(DerivedSource(source, lines), update=update, force=force)
         elif texts[1:] or texts[:1] in (["status"], ["help"], ["verify"]):
             text = DerivedSource(source, _join_words(argument.written for argument in arguments))
-            self.load(text, update=False, force=force, at_top=True)
+            self.load(text, update=False, force=force, from_arguments=True)
         elif not re.search(CRM_PROMPT, source.text):
             raise UnpredictableError("the input of the crm shell is not in this text")
 
@@ -270,13 +280,13 @@ def _known_arguments(call: Call) -> Iterator[bool]:
         previous = word.text
 
 
-def _is_read_only(name: str, words: Sequence[str], *, cut: bool = False) -> bool:
-    """Returns whether a cluster command changes nothing. `cut` means that unknown words follow."""
+def _is_read_only(name: str, words: Sequence[str], *, is_truncated: bool = False) -> bool:
+    """Returns whether a cluster command changes nothing. In a truncated one, unknown words follow."""
     if name in PACEMAKER_TOOLS:
         with suppress(UnpredictableError):
-            return not cut and not parse_options(name, words)
+            return not is_truncated and not parse_options(name, words)
     return (
-        is_read_only_pcs(words, is_truncated=cut)
+        is_read_only_pcs(words, is_truncated=is_truncated)
         if name == "pcs"
         else name == "crm" and is_read_only_crm(words)
     )
@@ -285,14 +295,16 @@ def _is_read_only(name: str, words: Sequence[str], *, cut: bool = False) -> bool
 def _changes_nothing(call: Call) -> bool:
     name, arguments, _ = call.program
     reads = is_harmless(call) or _is_read_only(name, [argument.text for argument in arguments])
-    return reads and not changes_files(call, corosync=False)
+    return reads and not changes_files(call, corosync_predicted_separately=False)
 
 
 def _inline_command_notes(source: Source) -> Iterator[PredictionNote]:
     """Yields a note for each changing command inside a sentence of a document.
 
     Such a command may be a step, an alternative or a warning."""
-    for match in _INLINE_COMMAND.finditer(source.text) if container(source) == "document" else ():
+    if container(source) != "document":
+        return
+    for match in _INLINE_COMMAND.finditer(source.text):
         if not _is_read_only(match[1], words := match[2].split()) and (
             words[1:] or match[1] != "crm"
         ):
@@ -303,8 +315,6 @@ def _inline_command_notes(source: Source) -> Iterator[PredictionNote]:
 def _join_words(words: Iterable[Sequence[Piece]]) -> list[Piece]:
     return [piece for word in words for piece in (added_piece(" ", word[0].start), *word)]
 
-
-# The commands of a script that leave the cluster as it is.
 
 _HARMLESS_PROGRAMS = frozenset(
     ": [ [[ basename cat cd chmod cp crm_diff crm_mon crm_verify cut date df diff dirname echo egrep"
@@ -342,12 +352,10 @@ def is_harmless(call: Call) -> bool:
     )
 
 
-def changes_files(call: Call, *, corosync: bool) -> bool:
+def changes_files(call: Call, *, corosync_predicted_separately: bool) -> bool:
     """Returns whether the command writes or removes a file that the cluster, an agent or the kernel acts
-    on.
-
-    `corosync` says whether a corosync.conf in the text is predicted separately."""
-    predicted = corosync and call.program.name in ("cat", "tee")
+    on."""
+    predicted = corosync_predicted_separately and call.program.name in ("cat", "tee")
     paths = map(normpath, _written_paths(call))
     return any(
         _CLUSTER_PATH.fullmatch(path) or (_COROSYNC_CONF.fullmatch(path) and not predicted)
@@ -361,11 +369,11 @@ def _written_paths(call: Call) -> Iterator[str]:
     operands = [
         argument.text for argument in call.program.arguments if not argument.text.startswith("-")
     ]
-    yield from operands[-1:] if name == "cp" else ()
-    yield from operands if name in ("chmod", "rm", "tee", "touch") else ()
+    if name == "cp":
+        yield from operands[-1:]
+    elif name in ("chmod", "rm", "tee", "touch"):
+        yield from operands
 
-
-# The everyday forms of crm_resource and crm_attribute.
 
 Options = dict[str, str]
 """The values of options, by their long names."""
@@ -390,7 +398,7 @@ def parse_options(program: str, words: Sequence[str]) -> Options:
     """Returns the options of a command; empty if it only reads."""
     table = [option.split(":") for option in _OPTIONS[program].split()]
     # In the notation of getopt, a colon follows each short option that takes a value.
-    shorts = "".join(short + ":" * long.endswith("=") for short, long in table if short)
+    shorts = "".join(f"{short}:" if long.endswith("=") else short for short, long in table if short)
     names = {f"-{short}": f"--{long.rstrip('=')}" for short, long in table}
     try:
         parsed, operands = gnu_getopt(list(words), shorts, [long for _, long in table])
@@ -464,9 +472,6 @@ def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) 
     return True
 
 
-# Lists all commands of a script, a document or a playbook in order. `hadoctor check`, in contrast, reads
-# only the commands that build a configuration.
-
 _CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
 _OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
 """A prompt of the crm shell, or a call of crm_resource or crm_attribute. These are searched for in a text
@@ -484,11 +489,10 @@ class Commands(NamedTuple):
     long to follow."""
 
 
-def commands(source: Source, *, any_script: bool = False) -> Commands | None:
+def read_commands(source: Source, *, any_script: bool = False) -> Commands | None:
     """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
     the commands of a shell script are returned in any case."""
     is_wanted_script = any_script and is_script(source)
-    # The container is the kind of text that the commands are embedded in, such as a document or a playbook.
     kind, blocks = container(source), None
     unread: list[Span] = []
     if kind == "document":

@@ -41,11 +41,11 @@ def parse_xml(text: bytes) -> Element:
 class SimulatedStatus:
     """The status section of the simulated CIB.
 
-    `assumed` means that the status was made up, for a configuration that has none. Nothing has failed then,
-    so probes and monitors can be left out."""
+    It is made up for a configuration that has none. Nothing has failed then, so probes and monitors can be
+    left out."""
 
-    def __init__(self, cib: Element, *, assumed: bool) -> None:
-        self.assumed = assumed
+    def __init__(self, cib: Element, *, is_made_up: bool) -> None:
+        self.is_made_up = is_made_up
         self.attributes = cib.attrib
         """The attributes of the `<cib>` element."""
         self.schema_is_current = False
@@ -58,7 +58,7 @@ class SimulatedStatus:
 
     def after(self, cib: bytes) -> SimulatedStatus:
         """Returns the status in `cib`, which is the result of a simulation."""
-        status = SimulatedStatus(parse_xml(cib), assumed=self.assumed)
+        status = SimulatedStatus(parse_xml(cib), is_made_up=self.is_made_up)
         if self.schema_is_current:
             # crm_simulate writes back the `none` that `cib()` may have set, so restore the real schema.
             status.attributes["validate-with"] = self.attributes["validate-with"]
@@ -72,13 +72,11 @@ class SimulatedStatus:
         configuration."""
         overrides = {"validate-with": "none"} if self.schema_is_current and not validate else {}
         configuration = pacemaker.cached(
-            _render_without_monitors if self.assumed else _render_configuration
+            _render_without_monitors if self.is_made_up else _render_configuration
         )
         head = tostring(Element("cib", self.attributes | overrides), short_empty_elements=False)
         body = configuration.encode("utf-8", "replace") + tostring(self._status)
         return head.removesuffix(b"</cib>") + body + b"</cib>"
-
-    # Nodes
 
     def join(self, id_: str, name: str) -> None:
         """Adds a node as an online member, unless it already has a state."""
@@ -96,8 +94,6 @@ class SimulatedStatus:
     def _nodes(self, name: str) -> list[Element]:
         """Returns the `node_state` elements of a node, or of all nodes if `name` is empty."""
         return node_states(self._status, [name] if name else None)
-
-    # Resources
 
     def _histories(self, names: Collection[str], node: str = "") -> Iterator[Element]:
         histories = (
@@ -133,7 +129,9 @@ class SimulatedStatus:
             resource = by_name[without_instance_number(history.get("id", ""))]
             recorded = (op.get("op-force-restart") for op in history)
             names = next(filter(None, recorded), None) or _restart_parameters(resource)
-            for op in history if names else ():
+            if not names:
+                continue
+            for op in history:
                 # `_last_0` ends the id of the entry for the last operation that does not recur.
                 if op.get("id", "").endswith("_last_0"):
                     settings = filter(None, map(resource.param, names.split()))

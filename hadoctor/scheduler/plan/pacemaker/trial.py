@@ -1,4 +1,4 @@
-"""Simulates how a cluster reacts to a series of commits, and finds the edits that cause each action."""
+"""A simulated cluster, which takes a series of commits and collects the effects of each."""
 
 from __future__ import annotations
 
@@ -172,7 +172,7 @@ class SimulatedCluster:
         ]
         transitions = 1 + max(reaction.actions.values(), default=0)
 
-        def ask(chosen: EditSet) -> Mapping[PredictedAction, int]:
+        def actions_caused_by(chosen: EditSet) -> Mapping[PredictedAction, int]:
             """Returns the actions that follow if only the chosen edits are made."""
             if self._scheduler.seconds_left < RESERVED_SECONDS:
                 raise SearchLimitError
@@ -198,7 +198,7 @@ class SimulatedCluster:
                 minimal,
             )
 
-        by_edits, harmless = find_causes(len(parts_by_edit), actions, ask)
+        by_edits, harmless = find_causes(len(parts_by_edit), actions, actions_caused_by)
         causes = [cause(chosen, by_edits[chosen]) for chosen in sorted(by_edits, key=sorted)]
         all_edits = frozenset(range(len(parts_by_edit)))
         unexplained = [
@@ -257,8 +257,6 @@ def without_maintenance_settings(configuration: Element) -> Element:
         nvset.children.remove(pair)
     return copy
 
-
-# What a cluster does with a new configuration, transition by transition, until it is idle.
 
 NEW_PROMOTION_SCORE = "1"
 """The promotion score of an instance that starts. It is low, so as not to take the role from a running
@@ -373,9 +371,12 @@ def _score_new_promotables(
         old.resources.get(primitive.id) for primitive in new.primitives if primitive.promotable
     )
     names = {resource.id for resource in previous if resource and resource.promotable is False}
-    for instance in scheduler.run(status.cib(old)).state.resources if names else ():
-        for node in instance.nodes if without_instance_number(instance.id) in names else ():
-            yield from _assume_promotion_score(status, without_instance_number(instance.id), node)
+    if not names:
+        return
+    for instance in scheduler.run(status.cib(old)).state.resources:
+        if (name := without_instance_number(instance.id)) in names:
+            for node in instance.nodes:
+                yield from _assume_promotion_score(status, name, node)
 
 
 def _assume_promotion_score(status: SimulatedStatus, name: str, node: str) -> Iterator[str]:
@@ -424,8 +425,6 @@ def _imitate_agents(
             yield f"the agent of '{resource.id}' keeps its promotion scores after a restart"
 
 
-# Finds the edits that cause each action, by simulating the old configuration with subsets of the edits.
-
 MAX_TRIES = 100
 """The maximum number of sets of edits that are tried for one commit."""
 MAX_SINGLE_EDITS = 16
@@ -439,22 +438,21 @@ class SearchLimitError(Exception):
 
 
 def find_causes(
-    count: int,
+    edit_count: int,
     actions: Sequence[PredictedAction],
-    ask: Callable[[EditSet], Collection[PredictedAction]],
+    actions_caused_by: Callable[[EditSet], Collection[PredictedAction]],
 ) -> tuple[dict[EditSet, list[PredictedAction]], EditSet]:
     """Returns the smallest sets of edits with their actions, and the edits that were shown to cause none.
 
-    `count` is the number of edits, and `ask` returns the actions that a set of them causes. If `ask` raises
-    SearchLimitError, some actions and edits are in neither result."""
-    all_edits = frozenset(range(count))
+    If `actions_caused_by` raises SearchLimitError, some actions and edits are in neither result."""
+    all_edits = frozenset(range(edit_count))
     cache: dict[EditSet, Collection[PredictedAction]] = {all_edits: actions, frozenset(): ()}
 
     def caused(edits: Iterable[int]) -> list[PredictedAction]:
         if (chosen := frozenset(edits)) not in cache:
             if len(cache) > MAX_TRIES:
                 raise SearchLimitError
-            cache[chosen] = ask(chosen)
+            cache[chosen] = actions_caused_by(chosen)
         return [action for action in actions if action in cache[chosen]]
 
     by_edits: dict[EditSet, list[PredictedAction]] = {}
@@ -468,16 +466,18 @@ def find_causes(
         by_edits.setdefault(chosen, []).append(action)
 
     with suppress(SearchLimitError):
-        for action in actions if count else ():
-            search(action, all_edits)
+        if edit_count:
+            for action in actions:
+                search(action, all_edits)
         # If two edits each cause an action, the search has found only one of them. So search again among
         # the remaining edits, as long as they cause any action.
         while further_actions := caused(remaining := all_edits.difference(*by_edits)):
             for action in further_actions:
                 search(action, remaining)
-        for number in sorted(remaining) if actions and len(remaining) <= MAX_SINGLE_EDITS else ():
-            if alone := caused([number]):
-                by_edits[frozenset([number])] = alone
+        if actions and len(remaining) <= MAX_SINGLE_EDITS:
+            for number in sorted(remaining):
+                if alone := caused([number]):
+                    by_edits[frozenset([number])] = alone
         return by_edits, all_edits.difference(*by_edits)
     return by_edits, frozenset()
 
@@ -524,9 +524,6 @@ def _dependencies(
                 yield f"{'order' if is_order else 'colocation'} '{constraint.id}'"
 
 
-# Combines the actions of a transition graph into moves, restarts and the like.
-
-
 class GraphSummary(NamedTuple):
     """What a transition graph does. It has only the actions that can run."""
 
@@ -538,12 +535,11 @@ class GraphSummary(NamedTuple):
 
 
 def summarize_graph(
-    graph: Iterable[GraphAction], running: Callable[[], NodesByResource]
+    graph: Iterable[GraphAction], current_placement: Callable[[], NodesByResource]
 ) -> GraphSummary:
     """Returns the summary of a graph.
 
-    `running` returns where the resources run, because the graph does not say which of them fencing
-    stops."""
+    `current_placement` is needed because the graph does not say which resources fencing stops."""
     nodes: dict[str, dict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
     actions, cleared, probes = [], [], False
     for action in graph:
@@ -560,8 +556,9 @@ def summarize_graph(
             nodes[name][operation.removesuffix("-agent")].append(node)
             probes |= operation == "monitor" and action.key.endswith("_0")
     fenced = {action.node for action in actions if action.kind is ActionKind.FENCE}
-    for name, active_nodes in running().items() if fenced else ():
-        nodes[name]["stop"] += fenced.intersection(active_nodes)
+    if fenced:
+        for name, active_nodes in current_placement().items():
+            nodes[name]["stop"] += fenced.intersection(active_nodes)
     actions += (
         action
         for name, by_operation in nodes.items()

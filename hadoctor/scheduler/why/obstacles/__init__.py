@@ -3,8 +3,8 @@
 A goal is a wanted state, such as "'web' runs on alpha". A reason is a set of obstacles that defeats it, and a
 `Factor` is the description of one of them.
 
-This module has the base class and the editable copy of the CIB. The obstacles are in `history`,
-`locations`, `nodes` and `settings`.
+This module has the base class. The obstacles are in `resource_history`, `locations` with `location_rules`,
+`nodes`, `settings` and `dependencies`. They are looked for in a `cluster_view`, and edit a `cib_draft`.
 
 To lift an obstacle is to edit it out of a copy of the CIB. That must only ever permit more: the search
 blames an obstacle if the goal is reached without it, so any other effect would produce false reasons."""
@@ -66,7 +66,6 @@ class ClusterView:
     def hosts(self) -> dict[str, NodeState]:
         """Returns the nodes by name, without the guest nodes of bundles."""
         state = self.outcome.state
-        # `around` is the kind of container that the resource is in: group, clone or bundle.
         inside = {resource.id for resource in state.resources if resource.around == "bundle"}
         return {node.name: node for node in state.nodes if node.name not in inside}
 
@@ -78,7 +77,7 @@ class ClusterView:
             for node in self.outcome.state.nodes
         }
 
-    def candidates(self, wanted: str) -> list[str]:
+    def candidates(self, wanted: str = "") -> list[str]:
         """Returns the nodes on which to try a remedy, the most promising first; only `wanted` if it is
         given."""
         nodes = sorted(self.hosts.values(), key=lambda node: (not is_available(node), node.type))
@@ -201,8 +200,6 @@ class CibDraft:
             nvset = self.add(owner, tag, {"score": "INFINITY"})
             self.add(nvset, "nvpair", {"name": name, "value": value})
 
-    # The configuration
-
     @cached_property
     def resources(self) -> dict[str, Element]:
         elements = self.section("configuration/resources").iter()
@@ -237,8 +234,6 @@ class CibDraft:
         }
         self.add(self.section("configuration/constraints"), "rsc_location", attributes)
 
-    # Nodes
-
     def node(self, name: str) -> Element | None:
         nodes = self.root.iterfind("configuration/nodes/node")
         return next((node for node in nodes if node.get("uname") == name), None)
@@ -258,7 +253,8 @@ class CibDraft:
         """Yields the attribute sets of a node. The permanent ones come first, as the transient ones
         override them."""
         configured = self.node(node)
-        yield from () if configured is None else configured.iterfind("instance_attributes")
+        if configured is not None:
+            yield from configured.iterfind("instance_attributes")
         yield from transient_sets([self.state(node)])
 
     def remove_attributes(self, node: str, matches: Callable[[str], object]) -> None:

@@ -1,7 +1,4 @@
-"""Obstacles that the status records for a resource on a node: failures, locks and promotion scores.
-
-An obstacle may keep the cluster from reaching a goal, such as "'web' runs on alpha". To lift it is to edit
-it out of a copy of the CIB, so that `hadoctor why` can ask the scheduler whether it matters."""
+"""Obstacles that the status records for a resource on a node: failures, locks and promotion scores."""
 
 from __future__ import annotations
 
@@ -63,11 +60,15 @@ def history_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
             ):
                 yield ShutdownLock(cluster, resource, node.name)
     for resource in cluster.pacemaker.primitives:
-        for name in _active_nodes(resource, cluster.outcome) if resource.promotable else ():
+        if not resource.promotable:
+            continue
+        for name in _active_nodes(resource, cluster.outcome):
             score = _promotion_score(cluster, resource, name)
-            wanted = goal.aim is Aim.PROMOTED and goal.node == _host_node(cluster.outcome, name)
-            if wanted or score is None or (values.score(score) or 0) <= 0:
-                yield LowPromotionScore(cluster, resource, name, wanted=wanted)
+            is_goal_node = goal.aim is Aim.PROMOTED and goal.node == _host_node(
+                cluster.outcome, name
+            )
+            if is_goal_node or score is None or (values.score(score) or 0) <= 0:
+                yield LowPromotionScore(cluster, resource, name, is_goal_node=is_goal_node)
 
 
 def _history_entries(draft: CibDraft, node: str) -> list[Element]:
@@ -138,8 +139,9 @@ class ResourceFailure(Obstacle):
         )
         for entry in self._resource_entries(draft):
             entry[:] = [op for op in entry if recovered and not _has_failed(op)]
-            for parent in () if len(entry) else draft.state(self.node).iter("lrm_resources"):
-                parent[:] = [child for child in parent if child is not entry]
+            if len(entry) == 0:
+                for parent in draft.state(self.node).iter("lrm_resources"):
+                    parent[:] = [child for child in parent if child is not entry]
         draft.remove_attributes(self.node, self._is_failure_attribute)
 
     def fact(self) -> Factor:
@@ -242,7 +244,6 @@ def _active_nodes(resource: Resource, outcome: TransitionOutcome) -> list[str]:
 
 def _host_node(outcome: TransitionOutcome, node: str) -> str:
     """Returns the node that runs the replica of a bundle; for any other node, the node itself."""
-    # `around` is the kind of container that the resource is in: group, clone or bundle.
     replicas = (resource for resource in outcome.state.resources if resource.around == "bundle")
     return next(
         (replica.nodes[0] for replica in replicas if replica.id == node and replica.nodes), node
@@ -300,16 +301,15 @@ def assume_scores(cluster: ClusterView, draft: CibDraft) -> set[tuple[str, str]]
 
 
 class LowPromotionScore(Obstacle):
-    """A promotion score that is missing or too low. `wanted` says whether the goal is a promotion on this
-    node."""
+    """A promotion score that is missing or too low."""
 
     kind = FactorKind.PROMOTION_SCORE
 
     def __init__(
-        self, cluster: ClusterView, resource: Resource, node: str, *, wanted: bool
+        self, cluster: ClusterView, resource: Resource, node: str, *, is_goal_node: bool
     ) -> None:
         super().__init__(cluster)
-        self.resource, self.instance_node, self.wanted = resource, node, wanted
+        self.resource, self.instance_node, self.is_goal_node = resource, node, is_goal_node
         self.resources, self.node = (resource.id,), _host_node(cluster.outcome, node)
 
     def _other_scores(self) -> dict[str, int]:
@@ -327,7 +327,7 @@ class LowPromotionScore(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         # To be promoted on this very node, the instance must beat all others. Otherwise any positive score
         # will do.
-        score = max((0, *self._other_scores().values())) + 1 if self.wanted else 1
+        score = max((0, *self._other_scores().values())) + 1 if self.is_goal_node else 1
         for node in {self.node, self.instance_node}:
             _set_score(draft, self.cluster.outcome, self.resource, node, score)
 
@@ -343,7 +343,9 @@ class LowPromotionScore(Obstacle):
             for node, other_score in self._other_scores().items()
             if other_score > max(own_score, 0)
         ]
-        details = [f"its agent sets the node attribute master-{id_}", *higher * self.wanted]
+        details = [f"its agent sets the node attribute master-{id_}"]
+        if self.is_goal_node:
+            details += higher
         if state := self._replica_state():
             details.insert(0, f"{state}, so promoting it may lose data")
             replication = self.cluster.replications.by_id[id_]

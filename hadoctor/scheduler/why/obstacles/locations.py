@@ -1,7 +1,4 @@
-"""Obstacles in location constraints, or in the lack of one.
-
-An obstacle may keep the cluster from reaching a goal, such as "'web' runs on alpha". To lift it is to edit
-it out of a copy of the CIB, so that `hadoctor why` can ask the scheduler whether it matters."""
+"""Obstacles in location constraints, or in the lack of one."""
 
 from __future__ import annotations
 
@@ -136,7 +133,9 @@ class LocationObstacle(Obstacle):
             text = (
                 f"gives {subject} the score {'INFINITY' if score >= INFINITY else score} on {nodes}"
             )
-        details = ["it is left over from a move or ban"] * (self.kind is FactorKind.LEFTOVER)
+        details = []
+        if self.kind is FactorKind.LEFTOVER:
+            details.append("it is left over from a move or ban")
         details += describe_attributes(self.cluster, relevant_rules)
         return self._factor(f"location '{location.id}' {text}", location.span, location.id, details)
 
@@ -250,9 +249,6 @@ class NoPreference(Obstacle):
         yield move_options(self.cluster, self.goal)
 
 
-# The rules of a location: their description, the attributes that they read, and the values with which they
-# no longer match a node. Only the scheduler evaluates the rules.
-
 _OPERATOR_TEXTS = {"eq": "is", "ne": "is not", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
 _MAX_DEPTH = 8
 """The depth of nested rules up to which conditions are described."""
@@ -339,7 +335,9 @@ def _other_spellings(cluster: ClusterView, name: str) -> Iterator[str]:
     """Yields the attributes that nodes have instead of `name`, and that differ from it only in case."""
     nodes: dict[str, list[str]] = {}
     for node, attributes in cluster.attributes.items():
-        for other in () if name in attributes else attributes:
+        if name in attributes:
+            continue
+        for other in attributes:
             if other.lower() == name.lower():
                 nodes.setdefault(other, []).append(node)
     for other, names in nodes.items():
@@ -347,14 +345,14 @@ def _other_spellings(cluster: ClusterView, name: str) -> Iterator[str]:
 
 
 def attribute_options(
-    cluster: ClusterView, rules: Sequence[Element], wanted: str
+    cluster: ClusterView, rules: Sequence[Element], goal_node: str
 ) -> Iterator[RemedyOption]:
     """Yields, for each node, the changes of attributes after which no expression of the rules is true."""
     safe_values = {
         name: _non_matching_value(expressions)
         for name, expressions in _expressions_by_attribute(rules).items()
     }
-    for node in cluster.candidates(wanted):
+    for node in cluster.candidates(goal_node):
         attributes = cluster.attributes[node]
         changes = {
             name: value for name, value in safe_values.items() if attributes.get(name) != value

@@ -1,7 +1,4 @@
-"""Obstacles in the states of nodes, their capacity, and quorum.
-
-An obstacle may keep the cluster from reaching a goal, such as "'web' runs on alpha". To lift it is to edit
-it out of a copy of the CIB, so that `hadoctor why` can ask the scheduler whether it matters."""
+"""Obstacles in the states of nodes, their capacity, and quorum."""
 
 from __future__ import annotations
 
@@ -69,7 +66,6 @@ def _ping_attributes(cluster: ClusterView, node: str) -> dict[str, str]:
         name: str(full_ping_score(writer))
         for name, writer in cluster.pacemaker.cached(ping_resources).items()
         if writer.clone
-        # A passive resource is disabled, unmanaged or in maintenance, so it would not start.
         and not writer.is_left_inactive
         and name not in cluster.attributes[node]
         and node not in cluster.outcome.now.get(writer.id, ())

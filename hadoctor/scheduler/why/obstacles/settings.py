@@ -1,7 +1,4 @@
-"""Obstacles in meta attributes, cluster properties, orders, colocations and tickets.
-
-An obstacle may keep the cluster from reaching a goal, such as "'web' runs on alpha". To lift it is to edit
-it out of a copy of the CIB, so that `hadoctor why` can ask the scheduler whether it matters."""
+"""Obstacles in meta attributes and cluster properties."""
 
 from __future__ import annotations
 
@@ -28,8 +25,6 @@ from hadoctor.scheduler.why.answer import Factor, FactorKind, Goal, nodes_of
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.locations import move_options
 from hadoctor.syntax.xml import VALUE_ESCAPES
-
-# Meta attributes and cluster properties.
 
 STICKINESS = "resource-stickiness"
 ValueTest = Callable[[str], bool]
@@ -73,7 +68,9 @@ def setting_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     for resource in pacemaker.resources.values():
         for name, (restricts, value) in _restrictions(cluster, resource, goal).items():
             inherits = resource is resource.outermost and resource.own_meta.get(name) is None
-            owners = resource.own_meta, *[pacemaker.rsc_defaults] * inherits
+            owners = [resource.own_meta]
+            if inherits:
+                owners.append(pacemaker.rsc_defaults)
             candidates = (_find_restrictive(owner, name, restricts) for owner in owners)
             if setting := next(filter(None, candidates), None):
                 yield MetaObstacle(cluster, resource, setting, value)
@@ -252,8 +249,6 @@ class NoFenceDevice(Obstacle):
         )
 
 
-# Orders, colocations and tickets.
-
 _KINDS = {
     Order: FactorKind.ORDER,
     Colocation: FactorKind.COLOCATION,
@@ -292,7 +287,9 @@ def _ticket_state(draft: CibDraft, ticket: str) -> Element:
 def _role_prefix(member: ConstraintMember) -> str:
     """Returns the words for the role of a member, such as `the promoted `; empty for the default role."""
     role = (member.role or "").lower()
-    return "the promoted " if is_promoted(role) else f"the {role} " * (role not in ("", "started"))
+    if is_promoted(role):
+        return "the promoted "
+    return "" if role in ("", "started") else f"the {role} "
 
 
 class Dependency(Obstacle):
@@ -366,7 +363,9 @@ class UnavailableTicket(Obstacle):
         return self._factor(f"ticket '{self.ticket}' {state}", id_=self.ticket)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
-        commands = [sh("crm_ticket --ticket {} --activate", self.ticket)] * self.standby
+        commands = []
+        if self.standby:
+            commands.append(sh("crm_ticket --ticket {} --activate", self.ticket))
         text = "activate the ticket"
         if not self.granted:
             commands.append(sh("crm_ticket --ticket {} --grant --force", self.ticket))
