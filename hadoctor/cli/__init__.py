@@ -1,11 +1,15 @@
 """The command line. Each command has a module of its name, which is imported when the command is called.
 
-The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`, `plan`,
-`rule`, `show`, `undo` and `why`.
+The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`,
+`plan`, `rule`, `show`, `undo` and `why`. A module whose name begins with that of a command is a part of
+it; so is `apply_fixes` of `check`, `stop_commands` of `plan`, and the `repair` modules of `diagnose`.
 
-All of them share `options`, `help`, `output`, `terminal`, `all_nodes` and `exit`. The other modules are
-parts of commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_dialogue` and `repair_conclusion`
-of `diagnose`; `generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
+The commands share:
+
+* `options`, `targets`, `completion`, `help` and `help_guides` for the command line;
+* `collector`, `all_nodes`, `cluster_input` and `log_input` for their input;
+* `output`, `overwrite_guard`, `browser`, `pipes`, `progress`, `prompts` and `dialogue` for their output;
+* `exit` and `plugin` for their end."""
 
 from __future__ import annotations
 

@@ -234,5 +234,4 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
     if isinstance(subject, Input) or subject.scope != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)
-    # `session` is set if the text is a pasted session of the crm shell.
     return subject if isinstance(file, PacemakerFile) and file.session is None else None

@@ -47,7 +47,6 @@ def convert(
     content = read_for_conversion(file, stdin_name)
     if isinstance(content, str):
         fail(f"{file}: {content}", Exit.INPUT)
-    # `damage` describes harmful alterations of the file, which were undone for reading it.
     source, kind, damage = content
     try:
         with showing_progress("converting"):
@@ -63,11 +62,10 @@ def convert(
         text = "\n".join(map(printable, text.split("\n")))
     sys.stdout.buffer.write(text.encode("utf-8", "backslashreplace"))
     sys.stdout.flush()
-    # A refusal is a place in the file with a message: the real program would reject it, or it is missing from
-    # the result. Unlike a note, a refusal makes the exit code 1.
+    # Unlike a note, a refusal makes the exit code 1: the real program would reject that place, or it is
+    # missing from the result.
     refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
     for at, why in (*converted.notes, *refusals):
-        # `origin` maps a place in an extracted text back to the user's file.
         line, column = origin(at).first
         print_text(printable(f"{source.name}:{line}:{column}: {why}"), sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

@@ -235,7 +235,7 @@ def diagnose(
     # None means this node alone, and an empty list means --all.
     nodes = on or ([] if all_ else None)
     if watch:
-        run_watch(options, nodes, interval or DEFAULT_INTERVAL)
+        run_watch(options, nodes, interval or WATCH_INTERVAL)
     if wait is not None:
         run_wait(options, nodes, wait, interval or WAIT_INTERVAL)
     from hadoctor.cli.observe import run_diagnose
@@ -248,8 +248,6 @@ def _parse_disruption(word: str) -> Disruption:
         fail(f"--allow takes {', '.join(ALLOW_CHOICES)}, not {word!r}", Exit.USAGE)
     return ALLOW_CHOICES[word.strip()]
 
-
-# `hadoctor diagnose --wait`: diagnoses until the cluster is ready for the next step of planned work.
 
 WAIT_INTERVAL = 2.0
 
@@ -264,10 +262,10 @@ def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval:
     report = (result if isinstance(result, Report) else result.report)._replace(wait=wait)
     result = report if isinstance(result, Report) else result._replace(report=report)
     # For people, the diagnosis only serves to explain what is missing.
-    explains = isinstance(result, Diagnosis) and any(
+    shows_diagnosis = isinstance(result, Diagnosis) and any(
         not unmet.awaits_monitor for unmet in wait.missing
     )
-    if options.format != "human" or options.verbose or explains:
+    if options.format != "human" or options.verbose or shows_diagnosis:
         write_report(result, options, sys.stdout)
     if options.format == "human":
         print_text("\n".join(map(printable, wait_lines(report, wait))), sys.stdout)
@@ -319,9 +317,7 @@ def _wait_until_ready(
         time.sleep(min(interval, limit - waited))
 
 
-# `hadoctor diagnose --watch`: diagnoses until it is interrupted, and shows what changes.
-
-DEFAULT_INTERVAL = 5.0
+WATCH_INTERVAL = 5.0
 MAX_CHANGES_SHOWN = 8
 """How many changes stay on the screen."""
 CLEAR_SCREEN = "\033[H\033[2J"
@@ -333,7 +329,6 @@ FindingTexts = Mapping[object, str]
 def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
     """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
     diagnosis."""
-    # With `account`, the report also tells of recent incidents and of Pacemaker's running transition.
     collector = Collector(options, on, account=True)
     destinations = parse_outputs(options)
     human = options.format == "human"
@@ -388,7 +383,6 @@ def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
         for reported in report.findings
         if infos or reported.severity > Severity.INFO
     }
-    # `unseen` has the parts of each node's state that could not be examined.
     if report.unseen:
         parts = frozenset((gap.node, gap.part) for gap in report.unseen)
         texts[parts] = "; ".join(unchecked_by_node(report.unseen))

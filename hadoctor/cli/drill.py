@@ -151,7 +151,6 @@ def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
     if isinstance(cluster, ClusterState):
         consequence = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
         yield f"if a resource doesn't stop in time, {consequence}"
-    # `plan.runs_on` is the node on which hadoctor runs, and which would end the standby.
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
@@ -162,7 +161,6 @@ def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
 def _exit_code(outcome: DrillOutcome) -> int:
     if outcome.refused:
         return Exit.INPUT
-    # `stuck` says why the node could not be brought back online.
     if outcome.stuck or outcome.problems:
         return Exit.FINDINGS
     return Exit.UNDONE if outcome.aborted else Exit.CLEAN

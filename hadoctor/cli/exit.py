@@ -1,4 +1,4 @@
-"""The exit codes, the error messages and notices on standard error, and the exit as a Nagios plugin."""
+"""Defines the exit codes, and prints error messages and notices on standard error."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from hadoctor.report.text import printable
 
 
 class Exit:
-    """The exit codes. `EXIT_MEANINGS` in `help.py` explains each. docs/commands.md has the same table, and
-    a test compares them."""
+    """The exit codes. `EXIT_MEANINGS` in `help_guides.py` explains each. docs/commands.md has the same
+    table, and a test compares them."""
 
     CLEAN = 0
     FINDINGS = 1
@@ -52,9 +52,6 @@ def warn_ineffective(cases: Mapping[str, bool]) -> None:
         if applies:
             option, _, condition = case.partition(" ")
             print_text(f"hadoctor: {option} has no effect {condition}", sys.stderr)
-
-
-# With `--format nagios`, a run that ends without a report still answers as a monitoring plugin.
 
 
 class _RecordingStream:

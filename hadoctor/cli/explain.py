@@ -39,5 +39,4 @@ def _with_hanging_indent(line: str) -> list[Piece]:
     text = line.lstrip(" ")
     # The last column begins after the first gap of two blanks. A line without a gap is one column.
     last_column = (text.partition("  ")[2] or text).lstrip(" ")
-    # Each piece is a style and a text. `HANG` marks where wrapped lines continue.
     return [("plain", line.removesuffix(last_column)), HANG, ("plain", last_column)]

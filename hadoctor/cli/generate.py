@@ -169,7 +169,7 @@ def generate(
     ):
         _generate_interactively(options)
     else:
-        _generate(_load_description(description, start, cluster_options), options)
+        _generate(load_description(description, start, cluster_options), options)
 
 
 class OutputOptions(NamedTuple):
@@ -214,8 +214,8 @@ def _generate(
 
     if options.describe:
         _describe(description_text)
-    for lost in description_text.dropped_parts:
-        print_text(printable(f"not kept: {lost}"), sys.stderr)
+    for dropped in description_text.dropped_parts:
+        print_text(printable(f"not kept: {dropped}"), sys.stderr)
     cluster = _parse_description(description_text)
     generated = _generate_checked(cluster, options.allow, ask=answers is not None)
     if options.authkey and not cluster.encrypted:
@@ -262,8 +262,8 @@ def _describe(description_text: DescriptionText) -> NoReturn:
 
     if description_text.path is not None:
         fail("--describe: a description is already given", Exit.USAGE)
-    for lost in description_text.dropped_parts:
-        print(printable(f"# not kept: {lost}"))
+    for dropped in description_text.dropped_parts:
+        print(printable(f"# not kept: {dropped}"))
     print(without_secrets(description_text.text), end="")
     sys.exit(Exit.CLEAN)
 
@@ -299,7 +299,6 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
     allowed = [code for text in allow for code in text.upper().split(",")]
     with showing_progress("generating and checking the files"):
         generated = generate_files(cluster, allowed)
-    # `broken` has the reasons why the generated files could not be checked.
     for broken in generated.broken:
         say(broken)
     if generated.broken:
@@ -391,8 +390,6 @@ def _read_if_exists(path: str) -> bytes:
     return content
 
 
-# The input of `hadoctor generate`: a description file, an existing cluster, or options.
-
 MAX_DESCRIPTION_BYTES = 1 << 20
 THIS_NODE = "node"
 """The value of `--from` that means this node."""
@@ -409,21 +406,21 @@ class DescriptionText(NamedTuple):
     """Parts of the existing cluster that are not kept."""
 
 
-def _load_description(
-    path: str | None, start: str | None, cluster_options: DescriptionOptions
+def load_description(
+    path: str | None, origin: str | None, cluster_options: DescriptionOptions
 ) -> DescriptionText:
-    """Returns the description from the file `path`, or from the existing cluster `start` and the options.
+    """Returns the description from the file `path`, or from the existing cluster `origin` and the options.
     Ends the program if there is nothing to generate."""
     from hadoctor.generate.values import DescriptionOptions, toml, with_options
 
     if path is not None:
-        if start is not None or cluster_options != DescriptionOptions():
+        if origin is not None or cluster_options != DescriptionOptions():
             fail("pass either a description, or --from and options, not both", Exit.USAGE)
         return DescriptionText(_read_description(path), "<stdin>" if path == "-" else path)
     data: dict[str, Any] = {}
-    lost: tuple[str, ...] = ()
-    if start is not None:
-        data, lost = _describe_existing(start)
+    dropped: tuple[str, ...] = ()
+    if origin is not None:
+        data, dropped = _describe_existing(origin)
     elif cluster_options == DescriptionOptions():
         fail(
             "nothing to generate: pass a description file, --from, or --name and --node", Exit.USAGE
@@ -431,7 +428,7 @@ def _load_description(
     merged = with_options(data, cluster_options)
     if isinstance(merged, str):
         fail(merged, Exit.USAGE)
-    return DescriptionText(toml(merged), None, lost)
+    return DescriptionText(toml(merged), None, dropped)
 
 
 def _read_description(path: str) -> str:
@@ -451,7 +448,7 @@ def _read_description(path: str) -> str:
         fail(f"{path}: not UTF-8 (byte {error.start})", Exit.USAGE)
 
 
-def _describe_existing(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
+def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
     out."""
     from hadoctor.generate.start_from import start_from
@@ -459,11 +456,11 @@ def _describe_existing(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
 
     unreadable: list[str] = []
     with showing_progress("reading the existing cluster"):
-        subjects, targets = _read_existing(start)
+        subjects, targets = _read_existing(origin)
         existing = start_from(_noting_unreadable(subjects, unreadable), targets.corosync)
     if isinstance(existing, str):
         # A file that could not be read may be the one that is missing.
-        fail(list(dict.fromkeys(unreadable)) or f"{start}: {existing}", Exit.INPUT)
+        fail(list(dict.fromkeys(unreadable)) or f"{origin}: {existing}", Exit.INPUT)
     versions = {
         program: getattr(targets, program).name
         for program in ("corosync", "pacemaker", "crmsh")
@@ -491,9 +488,9 @@ def _noting_unreadable(
         yield subject
 
 
-def _read_existing(start: str) -> tuple[Iterator[Subject | Input], Targets]:
+def _read_existing(origin: str) -> tuple[Iterator[Subject | Input], Targets]:
     """Returns the subjects of the existing configuration, and the installed releases."""
-    if start == THIS_NODE:
+    if origin == THIS_NODE:
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.inputs.snapshot import subjects as node_subjects
         from hadoctor.collect.probe.machine import Machine
@@ -506,7 +503,7 @@ def _read_existing(start: str) -> tuple[Iterator[Subject | Input], Targets]:
     from hadoctor.target import DEFAULTS
 
     try:
-        os.stat(start)
+        os.stat(origin)
     except OSError as error:
-        fail(f"{start}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
-    return subjects([start], DEFAULTS), DEFAULTS
+        fail(f"{origin}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
+    return subjects([origin], DEFAULTS), DEFAULTS

@@ -1,5 +1,5 @@
-"""The output folder of `hadoctor generate`, its questions on a terminal, and the file that saves the
-answers."""
+"""Writes generated files to a new folder, or to one that hadoctor has written before. Files that
+somebody else has added or changed are never overwritten."""
 
 from __future__ import annotations
 
@@ -22,9 +22,6 @@ from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.util.compat import parse_toml
 from hadoctor.util.formats import ANSWERS, FOLDER
-
-# Writes generated files to a new folder, or to one that hadoctor has written before. Files that somebody
-# else has added or changed are never overwritten.
 
 CONF = "corosync.conf"
 AUTHKEY = "authkey"
@@ -60,12 +57,9 @@ def write_folder(
             existing = {
                 name: data for name, data in _read_folder(folder_fd).items() if name != input_name
             }
-            # The manifest lists the checksums of the files that an earlier run has written.
             old_manifest = existing.pop(MANIFEST_NAME, b"") or b""
             if existing and not old_manifest:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
-            # `FOLDER` is the version of this folder's format. A folder that was written in a newer one is
-            # refused.
             if why := FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
                 raise FolderError(f"{folder}: {why}", Exit.USAGE)
             if old_conf := existing.get(CONF):
@@ -135,13 +129,10 @@ def _write_file(folder_fd: int, name: str, data: bytes, mode: int) -> None:
     draft = TempFile(folder_fd, name, f".{name}.hadoctor-{os.getpid()}")
     try:
         draft.write(data, FileAttributes(mode, os.geteuid(), os.getegid()))
-        draft.put()  # renames the temporary file to `name`
+        draft.put()
     finally:
-        draft.drop()  # removes the temporary file, if it is still there
+        draft.drop()
 
-
-# The questions of `hadoctor generate` on a terminal. Every answer is saved at once, and stays until the
-# files of the cluster are written: neither Ctrl-C nor a full disk loses the answers.
 
 MAX_ANSWERS_BYTES = 1 << 16
 

@@ -1,4 +1,5 @@
-"""The pages of `--help` and the man page: groups of options, and examples."""
+"""Builds the help page of each command as plain data, and makes typer print it for `--help`. The man
+page and the completion scripts of the packages are made from the same data."""
 
 from __future__ import annotations
 
@@ -10,9 +11,6 @@ from typing import Any, NamedTuple
 from typer.core import TyperCommand, TyperGroup
 
 from hadoctor.cli.exit import Exit
-
-# Describes each command as plain data, from which `--help`, the man page and the completion scripts of the
-# packages are made.
 
 UNGROUPED = "Help"
 """The heading of the options that are in no group of `GUIDES`. That should only be --help."""
@@ -117,9 +115,6 @@ def _wrap(text: str, indent: int, width: int) -> list[str]:
     """Wraps and indents a text, without splitting options or the names of agents."""
     pieces = wrap(text, width - indent, break_on_hyphens=False, break_long_words=False)
     return [" " * indent + piece for piece in pieces]
-
-
-# What `--help` and the man page add to the options: their groups, and examples.
 
 
 class Guide(NamedTuple):
@@ -315,9 +310,6 @@ GUIDES = {
     "lsp": Guide({"Options": "--stdio"}, {"The command to enter in your editor": "hadoctor lsp"}),
 }
 """The guide of each command. The empty name stands for hadoctor itself."""
-
-
-# These classes make typer print the pages above instead of its own help.
 
 
 class GuidedCommand(TyperCommand):

@@ -157,7 +157,6 @@ def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
         why = f"found no log line in this period, but some from {first} to {last}"
         fail([why, *logs.gaps], Exit.INPUT)
     gaps = list(logs.gaps)
-    # `skipped` has, by node, the periods of a log that were left out because it had too many events.
     if skipped := [span for spans in logs.skipped.values() for span in spans]:
         first = format_time(min(span.first for span in skipped), timeline)
         last = format_time(max(span.last for span in skipped), timeline)
@@ -166,9 +165,6 @@ def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
             " choose a shorter period, with full dates for --since and --until"
         )
     return HistoryReport(timeline, logs.nodes, gaps)
-
-
-# Reads the logs that a command line names, with progress on the terminal.
 
 
 def parse_period(since: str | None, until: str | None, *, live: bool) -> Period:

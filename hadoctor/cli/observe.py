@@ -1,4 +1,4 @@
-"""Takes snapshots of this node, of all nodes or from files, diagnoses them, and shows the result."""
+"""Takes snapshots of this node, of all nodes or from files, and diagnoses them."""
 
 from __future__ import annotations
 
@@ -114,7 +114,6 @@ class Collector:
     def _preload(self) -> None:
         """Loads the rules and modules that are needed after the probes, while the probes are still
         waiting."""
-        # `peers` also loads the rules that compare nodes.
         self.rules.load(peers=self.on is not None)
         for module in ("diagnosis.run", "collect.inputs.snapshot", "report.diagnosis"):
             import_module(f"hadoctor.{module}")
@@ -135,7 +134,6 @@ class Collector:
         from hadoctor.collect.probe.node import probe_node
 
         world = Machine(one_look=True)
-        # `sending` also runs the probes that send test packets.
         run_probes = partial(
             probe_node, world, sending=self.options.probe, while_waiting=self._preload
         )
@@ -199,7 +197,6 @@ class Collector:
         targets = partial(targets_for_node, self.options.target)
         with showing_progress("reading the input"):
             inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin)
-        # `captures` are the nodes found in bundles and saved facts, and `parts` the pieces of pasted text.
         if not inputs.captures and not inputs.parts:
             fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
         if not inputs.captures:
@@ -229,8 +226,7 @@ def run_diagnose(
     else:
         saved = read_saved_facts(compare)
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
-    # The first field of a destination is its format.
-    for_people = "human" in (options.format, *(destination[0] for destination in destinations))
+    for_people = "human" in (options.format, *(destination.format for destination in destinations))
     plan = (
         possible_repairs(diagnosis)
         if for_people and not bundles and diagnosis.snapshots.is_local_only
@@ -284,9 +280,6 @@ def possible_repairs(diagnosis: Diagnosis) -> Plan | None:
     return sort_by_urgency(planned, report)
 
 
-# `diagnose --compare`: reads facts that were saved while the cluster was healthy, and adds the differences
-# to a diagnosis.
-
 COMPARE_USAGE = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
 
 
@@ -323,7 +316,6 @@ def with_comparisons(
     the program if they cannot be compared."""
     snapshots = diagnosis.snapshots
     nodes = (member.facts.get(NodeSnapshot) for member in snapshots.members)
-    # `file_content` is only set for a snapshot that was loaded from a file of saved facts.
     if not snapshots.live and not all(
         isinstance(node, NodeSnapshot) and node.file_content for node in nodes
     ):

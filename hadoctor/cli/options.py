@@ -1,5 +1,4 @@
-"""The options that several commands share: their declarations for typer, their completion in a shell, and
-their parsed values."""
+"""Declares the options that several commands share, and holds their parsed values."""
 
 from __future__ import annotations
 
@@ -12,8 +11,6 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.report import FORMATS
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS, PROGRAMS, Targets
-
-# Completion of options and arguments in a shell.
 
 Completer = Callable[[str], list[str]]
 _BASH_WORD_BREAKS = frozenset("=:")
@@ -100,8 +97,6 @@ def _find_in_cib(pattern: str) -> list[str]:
     text = data.decode("utf-8", "replace") if isinstance(data, bytes) else ""
     return sorted(set(re.findall(pattern, text)))
 
-
-# Options that several commands have.
 
 FAIL_ON_CHOICES = ("error", "warning", "info")
 COLOR_CHOICES = ("auto", "always", "never")
@@ -211,8 +206,6 @@ On = Annotated[
 ]
 
 
-# The parsed options that the commands share.
-
 DEFAULT_PATHS = ("/etc/corosync/corosync.conf",)
 
 
@@ -273,9 +266,6 @@ def with_diagnosis_paths(options: Options, *, is_other_host: bool) -> Options:
     that another machine is diagnosed. There are no paths then, as the settings next to this node's
     corosync.conf do not apply to that machine."""
     return options._replace(paths=() if is_other_host else DEFAULT_PATHS)
-
-
-# `--target corosync=3.1` or `--target sles16`: the releases to check for.
 
 
 def parse_targets(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:

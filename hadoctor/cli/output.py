@@ -1,5 +1,5 @@
-"""Writes a report to standard output, to the files of --output and to the browser, in the formats that the
-options ask for."""
+"""Writes a report to standard output and to the files of --output, in the formats that the options ask
+for."""
 
 from __future__ import annotations
 
@@ -172,7 +172,6 @@ def write_outputs(
     read_paths = [entry.path for entry in report.inputs] + [
         skipped.path for skipped in report.unread
     ]
-    # `uncounted` is a separate report on the files whose findings do not affect the exit code.
     if report.uncounted:
         read_paths += (entry.path for entry in report.uncounted.inputs)
 
@@ -223,7 +222,6 @@ def print_gaps(report: Report, options: Options) -> None:
         from hadoctor.report.human import upgrade_verdict
 
         say(upgrade_verdict(report.upgrade))
-    # `unseen` has the parts of each node's state that could not be examined.
     if report.unseen and options.format not in ("human", "json"):
         from hadoctor.report.gaps import unchecked_by_node
 
@@ -246,7 +244,6 @@ def print_side_notes(report: Report, options: Options) -> None:
         from hadoctor.report.gaps import unread_lines
 
         print(*unread_lines(report.unread, verbose=options.verbose), sep="\n", file=sys.stderr)
-    # `gone` has the findings of the baseline that no longer occur.
     if report.baseline and report.baseline.gone and options.format not in ("human", "json"):
         from hadoctor.report.gaps import baseline_lines
 
@@ -261,11 +258,6 @@ def print_side_notes(report: Report, options: Options) -> None:
 
         sys.stderr.writelines(statistics(report))
 
-
-# Keeps `--output` from replacing a file that the run has read.
-#
-# Inputs are opened in many places: configurations and the files next to them, bundles, settings,
-# baselines, site rules, whatever a probe asks for. An audit hook sees all of them.
 
 _COMPANION_FOLDERS = ("service.d", "default", "sysconfig")
 """The folders with files that are read together with a corosync.conf."""
@@ -302,10 +294,14 @@ class WatchedFile:
         with suppress(OSError, ValueError):
             self._opened |= os.path.samestat(os.stat(path), self._state)
 
-    def refuse_if_read(self, named: Iterable[str], searched: Iterable[str] | None = None) -> None:
-        """Ends the program if the file is an input of the run. `named` has the inputs that are known by
+    def refuse_if_read(
+        self, input_paths: Iterable[str], searched: Iterable[str] | None = None
+    ) -> None:
+        """Ends the program if the file is an input of the run. `input_paths` has the inputs that are known by
         name. `searched` has the folders that were searched for inputs, and is None before the search."""
-        matches = (os.path.isfile(path) and os.path.samefile(path, self._path) for path in named)
+        matches = (
+            os.path.isfile(path) and os.path.samefile(path, self._path) for path in input_paths
+        )
         if any(matches) or (
             self._opened and (searched is None or not self._was_only_searched(searched))
         ):
@@ -325,9 +321,6 @@ class WatchedFile:
         prefixes = tuple(os.path.join(os.path.realpath(root), "") for root in searched)
         # Settings (.toml) and site rules (.py) are real inputs, even in a searched folder.
         return path.startswith(prefixes) and not name.endswith((".toml", ".py"))
-
-
-# `--format html` and `--open`: asks the scheduler for what the page needs, and opens the browser.
 
 
 def write_page(
@@ -362,9 +355,6 @@ def open_page(write: Callable[[TextIO], None]) -> None:
     say(f"wrote {path}")
     if not webbrowser.open(Path(path).as_uri()):
         say("cannot open a browser; copy the file to your computer")
-
-
-# The output of the commands that change a cluster: a dialogue for people, or one JSON document.
 
 
 class Dialogue:

@@ -176,7 +176,7 @@ def plan(
         color=color,
         verbose=verbose,
     )
-    predictor = _Predictor(options, against or [], on or ([] if all_ else None))
+    predictor = Predictor(options, against or [], on or ([] if all_ else None))
     forecast = (
         predictor.stop(f"--stop {','.join(nodes)}", nodes)
         if nodes
@@ -197,16 +197,14 @@ def plan(
     )
 
 
-# The findings that a change adds and removes.
-
-Check = Callable[[Subject | Input], Sequence[Reported]]
-Difference = tuple[list[Reported], list[Reported]]
+CheckFunction = Callable[[Subject | Input], Sequence[Reported]]
+FindingChanges = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
 
 
 def compare_corosync_findings(
-    old: Source | None, new: Source | None, check: Check, targets: Targets
-) -> Difference:
+    old: Source | None, new: Source | None, check: CheckFunction, targets: Targets
+) -> FindingChanges:
     """Returns how the findings of two versions of a corosync.conf differ. Both are checked without related
     files and without a node."""
     if old is None or new is None:
@@ -216,8 +214,8 @@ def compare_corosync_findings(
 
 
 def compare_pacemaker_findings(
-    old: Element, new: Element, remarks: Sequence[Remark], check: Check, targets: Targets
-) -> Difference:
+    old: Element, new: Element, remarks: Sequence[Remark], check: CheckFunction, targets: Targets
+) -> FindingChanges:
     """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that their
     notations make no difference. `remarks` are the `hadoctor:` comments of the new text, which can suppress
     findings."""
@@ -260,7 +258,7 @@ def _move_to_source(findings: Sequence[Reported], configuration: Element) -> lis
     return list(map(moved, findings))
 
 
-def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> Difference:
+def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> FindingChanges:
     """Returns the added and the removed findings. Two findings are the same if their texts are, or else if
     they are about the same things."""
     added, removed = list(new), list(old)
@@ -298,10 +296,8 @@ def _without_subsets(findings: list[Reported], others: list[Reported]) -> list[R
     ]
 
 
-# Runs `hadoctor plan` with parsed options.
-
 EXIT_CODES = {PlanOutcome.HARMLESS: Exit.CLEAN, PlanOutcome.DISRUPTIVE: Exit.FINDINGS}
-ProgramPrediction = tuple[ForecastPart, Difference]
+ProgramPrediction = tuple[ForecastPart, FindingChanges]
 """The prediction for corosync or Pacemaker, and how the findings about its configuration change."""
 
 
@@ -315,7 +311,7 @@ def _write(forecast: Forecast, options: Options) -> None:
         )
 
 
-class _Predictor:
+class Predictor:
     """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker.
 
     `on` has the values of --on, and is empty for --all."""

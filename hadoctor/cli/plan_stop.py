@@ -1,4 +1,4 @@
-"""`hadoctor plan --stop NODE`: recognises commands that stop a node, and examines the cluster for that."""
+"""`hadoctor plan --stop NODE` examines the cluster, to say whether the node may be stopped."""
 
 from __future__ import annotations
 
@@ -105,20 +105,24 @@ def answer_stop(
 
     diagnosis = None if configurations else _diagnose(options, on, against)
     cluster = (
-        most_reliable(list(_views(diagnosis.snapshots)))
+        most_reliable(list(_cluster_views(diagnosis.snapshots)))
         if diagnosis
         else cluster_of(reduce(Facts.merged, (subject.facts for subject in configurations)))
     )
     hint = "" if against or on is not None else "; use --all, --on NODE or --against FILE"
     if isinstance(cluster, Unknown):
         fail(f"cannot read the cluster's configuration: {cluster.why}{hint}", Exit.INPUT)
-    shown = cluster.facts.get(ClusterState)
+    reported_state = cluster.facts.get(ClusterState)
     is_node = bool(diagnosis and not diagnosis.snapshots.pasted)
-    if not has_status(cluster.file) and (is_node or isinstance(shown, ClusterState)):
-        why = shown.why if isinstance(shown, Unknown) else "add the output of 'cibadmin --query'"
+    if not has_status(cluster.file) and (is_node or isinstance(reported_state, ClusterState)):
+        why = (
+            reported_state.why
+            if isinstance(reported_state, Unknown)
+            else "add the output of 'cibadmin --query'"
+        )
         fail(f"the status of the cluster is missing: {why}{hint}", Exit.INPUT)
-    if cluster.live and isinstance(shown, Unknown):
-        fail(f"Pacemaker does not answer: {shown.why}{hint}", Exit.INPUT)
+    if cluster.live and isinstance(reported_state, Unknown):
+        fail(f"Pacemaker does not answer: {reported_state.why}{hint}", Exit.INPUT)
     if not (cluster.pacemaker.is_fully_parsed and cluster.file.accepted):
         fail("the input is not a whole, valid configuration; see 'hadoctor check'", Exit.INPUT)
     if cluster.pacemaker.is_partial:
@@ -136,7 +140,9 @@ def answer_stop(
             nodes = examined_nodes(diagnosis, state) if diagnosis else {}
             aliases = _aliases(diagnosis.snapshots, state, on) if diagnosis else {}
             leaving = [
-                *dict.fromkeys(node for name in names for node in _resolve(name, state, aliases))
+                *dict.fromkeys(
+                    node for name in names for node in _resolve_node(name, state, aliases)
+                )
             ]
             source = ("--on", ",".join(on)) if on else ("--all",)
             facts = cluster.facts.with_({ClusterState: state})
@@ -183,7 +189,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     return diagnosis._replace(report=diagnosis.report._replace(findings=findings))
 
 
-def _views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
+def _cluster_views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
     """Yields the cluster as each node sees it, with what all of them know about the replicas."""
     times = {origin.node: origin.collected_at for origin in snapshots.origins if origin.used}
     replicas = snapshots.replica_reports
@@ -209,7 +215,7 @@ def _aliases(snapshots: Snapshots, state: ClusterState, on: Sequence[str] | None
     return aliases | ({THIS_NODE: aliases[here[0]]} if is_known else {})
 
 
-def _resolve(name: str, state: ClusterState, aliases: Mapping[str, str]) -> list[str]:
+def _resolve_node(name: str, state: ClusterState, aliases: Mapping[str, str]) -> list[str]:
     members = [node.name for node in state.nodes if node.type == "member"]
     if name == ALL_NODES:
         return members

@@ -61,7 +61,6 @@ def _conclude_node(
     (remaining_plan,) = outcome.last_plan.by_node.values()
     selected = dialogue.report_options.select
     problems = problems or bool(selected and planner.diagnosis.report.findings)
-    # `procedures` are the changes that a plan only describes, for the user to carry out.
     if dialogue.human and problems and not (outcome.shown or remaining_plan.procedures):
         selected_plan = planner.plan_here(planner.diagnosis, access) if selected else remaining_plan
         dialogue.say(
@@ -103,7 +102,6 @@ def _conclude_files(
         dialogue.show(jobs.remaining_steps(title, steps))
     node_plans = outcome.last_plan.by_node
     dialogue.show(jobs.node_plan_lines(node_plans))
-    # `doubtful` has the nodes that may have a wrong copy of the file.
     suspect_nodes = {name for file in outcome.last_plan.proposals for name in file.doubtful}
     if names := ", ".join(sorted(planner.causes().keys() & suspect_nodes)):
         dialogue.say(f"for other repairs on {names}, run this again when the files are in use")

@@ -134,7 +134,6 @@ class RepairDialogue(Dialogue):
             self.show(jobs.choice_lines(plan if made.is_first else RepairPlan()))
             self.show(jobs.jobs_document(new_jobs, made.first_number))
         elif new_jobs or made.is_first:
-            # A proposal says how a file that differs between the nodes would be distributed.
             for proposal in plan.proposals:
                 self.show(jobs.distribution_document(proposal))
 

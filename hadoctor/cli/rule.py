@@ -114,9 +114,6 @@ def _print_page(page: str) -> None:
     Console().print(Markdown(re.sub(r"(?m)^```\w+.*$", "```text", page.strip())))
 
 
-# `hadoctor rule test` and `hadoctor rule trust`, and the site rules that `hadoctor rule` shows.
-
-
 def site_rules(settings: str | None) -> list[Rule]:
     """Returns the site rules. Errors are only printed: broken settings must not keep anybody from reading
     the built-in rules."""
@@ -129,7 +126,6 @@ def site_rules(settings: str | None) -> list[Rule]:
         return []
     rules = []
     for loaded in load_site_rules(config):
-        # An `Input` stands for a file of rules that could not be loaded.
         if isinstance(loaded, Input):
             say(f"{loaded.path}: {loaded.error}")
         else:

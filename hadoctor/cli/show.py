@@ -124,7 +124,6 @@ def _print_local_facts(*, probe: bool) -> None:
 
     world = Machine(one_look=True)
     with counting_progress() as advance:
-        # `sending` also runs the probes that send test packets. The inventory records how the host is set up.
         node = with_recent_log(world, probe_node(world, advance, sending=probe).node)
         node = with_inventory(world, node)
     sys.stdout.write(dump(node) + "\n")

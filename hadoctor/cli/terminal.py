@@ -1,4 +1,4 @@
-"""The progress line and the prompts, which rich draws on a terminal."""
+"""Shows the progress line, which rich draws on a terminal."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from rich.live import Live
 
 
-def _plain_console(stream: TextIO) -> Console:
+def plain_console(stream: TextIO) -> Console:
     """Returns a console for a terminal that takes all text literally. It adds no colours, so that
     `--color never` needs no special case."""
     from rich.console import Console
@@ -38,8 +38,6 @@ def _plain_console(stream: TextIO) -> Console:
         highlight=False,
     )
 
-
-# The progress line.
 
 PROGRESS_DELAY = 2.0
 """Work that takes fewer seconds shows no progress."""
@@ -63,7 +61,7 @@ class _ProgressLine:
         from rich.live import Live
         from rich.text import Text
 
-        self._console = _plain_console(cast(TextIO, _LossyStderr()))
+        self._console = plain_console(cast(TextIO, _LossyStderr()))
         self._new_text = Text
         self._new_live = partial(
             Live,
@@ -167,8 +165,6 @@ def counting_progress() -> Iterator[Callable[[str, int], None]]:
             line.clear()
 
 
-# Prompts.
-
 CONFIRM_TIMEOUT = 100
 """The seconds in which the operator must confirm a repair. A little later, a timer on the node rolls the
 repair back."""
@@ -179,7 +175,7 @@ def show_prompt(prompt: str, stream: TextIO) -> None:
     if not stream.isatty():
         print(prompt, end=" ", file=stream, flush=True)
         return
-    console = _plain_console(stream)
+    console = plain_console(stream)
     # The last column is for the blank. rich's own wrapping would split a word that is wider than the line.
     console.print(wrap_text(prompt, console.width - 1), end=" ", soft_wrap=True)
 

@@ -190,9 +190,6 @@ def _buffer_stdin() -> None:
     sys.stdin = copy
 
 
-# The present state, from the scheduler.
-
-
 def _node_and_resource_names(cluster: ClusterInput) -> tuple[list[str], list[str]]:
     """Returns the names of the nodes and of the resources."""
     nodes = NodeNames(cluster.pacemaker)
@@ -279,9 +276,6 @@ def _give_up(
         named = (name for incident in history.incidents for name in incident.resources)
         _fail_unknown_name(query.name, [*history.nodes, *named], "resource or node")
     fail(f"cannot explain {query.name!r}: {answer.why}", Exit.INPUT)
-
-
-# Past incidents, from the logs.
 
 
 def _read_history(query: WhyArguments) -> History | None:

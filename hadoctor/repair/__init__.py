@@ -1,12 +1,15 @@
 """Everything that changes a cluster: repairs are planned, predicted, applied, verified and undone.
 
-* Planning: `planners` turns a node's findings into repairs (`step`, `cib_patch`) and procedures for a human
-  (`procedure`); `plan` calls them. `distribute` chooses the correct files, `wanted` plans for the whole
-  cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis.
-* Predicting: every change passes `gate`, which asks `prediction`. `status` polls the nodes, and `health`
-  compares two states.
+* Planning: `planners` turns a node's findings into repairs (`step`, `cib_patch`) and procedures for a
+  human (`procedure`). `node_plan` calls them, and `intents`, `urgency` and `failed_before` refine the
+  result. `distribute` chooses among the `file_versions` and plans each `transfer`, `cluster_plan` plans
+  for the whole cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis.
+* Predicting: every change passes `gate`, which asks `prediction`, `quorum_model` and `objections`.
+  `status` polls the nodes, and `health` compares two states.
 * Applying: `sessions` connects to each node's `agent`, where `apply` runs a repair with `executor` and
-  `disk`, and records it in `journal`. `rollout` changes several nodes; `drill` tests failover.
+  `disk`, and keeps its `records` in the `journal`. `rollback` and `rollback_timer` undo it. `rollout`
+  changes several nodes; `drill` tests failover.
 * Deciding: `loop` runs the jobs that `consent` allows, and `job_run` keeps each one or rolls it back
-  (`job_result`). `undo` reverses one of the `undo_items`, and `drill_start` lets a drill begin. They talk to
-  the user through `operator` and `events`. Loop and undo reach the nodes through `operations`."""
+  (`verification`, `job_result`). `undo` reverses one of the `undo_items`, and `drill_start` lets a drill
+  begin. They talk to the user through `operator` and `events`. Loop and undo reach the nodes through
+  `operations`."""

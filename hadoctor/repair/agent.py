@@ -53,10 +53,10 @@ class Node:
 
     def __init__(self, journal: Journal) -> None:
         self.journal = journal
-        self._held: ExitStack | None = None  # the journal's lock
+        self._journal_lock: ExitStack | None = None
         self._results: Queue[Result] = Queue()  # from the repair's thread
         # For that thread: an objection rolls the repair back, "" keeps it, and None is an interruption.
-        self._verdicts: Queue[str | None] = Queue()
+        self._decisions: Queue[str | None] = Queue()
         self._waiting = False  # whether a repair waits for `decide`
         self._busy = threading.Lock()
 
@@ -68,10 +68,11 @@ class Node:
                 recovered = recover(self.journal)
             except RefusedError as error:
                 return str(error)
-            self._held = held.pop_all()
+            self._journal_lock = held.pop_all()
         return list(map(_redacted, recovered))
 
     def listing(self) -> list[EntryInfo | Unreadable]:
+        """Returns the entries of the journal, without the parts that could reveal a secret."""
         return [
             item._replace(entry=_redacted(item.entry)) if isinstance(item, EntryInfo) else item
             for item in list_entries(self.journal)
@@ -100,7 +101,7 @@ class Node:
 
     def run(self, repair: Repair, *timer: Any) -> Result:
         """Runs the steps of a repair. Returns WAITING if all succeeded; `decide` must follow."""
-        if self._held is None or self._waiting:
+        if self._journal_lock is None or self._waiting:
             return Result(Status.UNCHANGED, "the node is not ready for a repair")
         threading.Thread(target=self._work, args=(repair, *timer), daemon=True).start()
         return self._next()
@@ -109,7 +110,7 @@ class Node:
         """Keeps the repair, or rolls it back on an objection, or on None, which means an interruption."""
         if not self._waiting:
             return Result(Status.UNCHANGED, "no repair is waiting")
-        self._verdicts.put(objection)
+        self._decisions.put(objection)
         return self._next()
 
     def undo_commands(self, identity: str) -> list[Argv]:
@@ -121,7 +122,7 @@ class Node:
         return [tuple(masks.text(word.encode()).decode() for word in words) for words in commands]
 
     def undo(self, identity: str) -> Result:
-        if self._held is None or self._waiting:
+        if self._journal_lock is None or self._waiting:
             return Result(Status.UNCHANGED, "the node is not ready for an undo")
         with self._busy:
             entry = self.journal.get(identity)
@@ -135,11 +136,11 @@ class Node:
                 return Result(Status.UNCHANGED, _masked(str(error)), identity)
 
     def finish(self) -> None:
-        self._verdicts.put(None)
+        self._decisions.put(None)
         # Waits for the rollback. Never released, so that no repair starts while the process ends.
         self._busy.acquire()
-        if self._held is not None:
-            self._held.close()
+        if self._journal_lock is not None:
+            self._journal_lock.close()
 
     def _next(self) -> Result:
         result = self._results.get()
@@ -149,15 +150,15 @@ class Node:
     def _work(self, repair: Repair, *timer: Any) -> None:
         with self._busy:
             try:
-                entry, why = apply(self.journal, repair, self._verdict, *timer)
+                entry, why = apply(self.journal, repair, self._await_decision, *timer)
                 result = self._result(entry) if entry else Result(Status.UNCHANGED, why)
             except Exception as error:  # a bug; `apply` has tried to roll back
                 result = Result(Status.STUCK, _masked(f"{type(error).__name__}: {error}"))
         self._results.put(result)
 
-    def _verdict(self) -> str:
+    def _await_decision(self) -> str:
         self._results.put(Result(Status.WAITING))
-        objection = self._verdicts.get()
+        objection = self._decisions.get()
         if objection is None:
             # Raised instead of returned, so that the repair is not marked as failed and may be tried again.
             raise StoppedError("hadoctor was interrupted, or its connection was lost")
@@ -182,7 +183,7 @@ def _masked(text: str) -> str:
     return Masks(()).line(text)  # finds secrets by their names; `()`: no known passwords
 
 
-_node = Node(Journal())
+_runner = Node(Journal())
 _store = Store()
 _writing = threading.Lock()
 
@@ -229,6 +230,7 @@ def holds(path: str, versions: list[bytes | None]) -> None:
 
 
 def text(path: str) -> bytes:
+    """Returns the content of a file for another node. Raises RefusedError if it contains a secret."""
     file = disk.read_file(path)
     if file is None or Masks(()).text(file.data) != file.data:
         raise RefusedError(f"{path}: is missing, or contains a secret")
@@ -249,6 +251,7 @@ def fetch_key(identity: str, number: int, origin: list[Any], digest: str) -> Non
 
 
 def check(identity: str, number: int, command: list[str], placeholder: str) -> None:
+    """Runs a command on the staged version of a file, whose path replaces `placeholder`."""
     execute([word.replace(placeholder, staged_path(identity, number)) for word in command], TIMEOUT)
 
 
@@ -261,7 +264,7 @@ def finish() -> None:
     # Never released: no file is changed while the process ends.
     _writing.acquire()
     questions.finish()
-    _node.finish()
+    _runner.finish()
 
 
 def _with_refusal(function: Callable[..., Any]) -> Callable[..., Any]:
@@ -292,8 +295,8 @@ _WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
 _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
-_REPAIRS: list[Callable[..., Any]] = [_node.lock, _node.listing, _node.begin, _node.install]
-_REPAIRS += [_node.decide, _node.undo_commands, _node.undo]
+_REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
+_REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]
 # The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
     **questions.QUESTIONS,

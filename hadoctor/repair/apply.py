@@ -1,4 +1,4 @@
-"""Applies one repair on its node, and installs files from other nodes. Also runs under Python 3.6."""
+"""Applies one repair on its node, and rolls it back if it fails. It also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -42,23 +42,23 @@ def apply(
     journal: Journal,
     repair: Repair,
     verify: Callable[[], str],
-    timer: bytes = b"",
-    within: int = CONFIRM_TIMEOUT,
+    timer_script: bytes = b"",
+    timer_seconds: int = CONFIRM_TIMEOUT,
 ) -> ApplyResult:
     """Runs a repair, and rolls it back if it fails or `verify` returns an objection.
 
-    A repair that could cut the connection needs `timer`, the program that rolls it back after `within`
-    seconds, or as soon as this process ends."""
+    A repair that could cut the connection needs `timer_script`, the program that rolls it back after
+    `timer_seconds` seconds, or as soon as this process ends."""
     try:
         entry = journal.begin(repair)
     except RefusedError as error:
         return ApplyResult(None, str(error))
-    rollback_timer = RollbackTimer(entry.identity, journal, timer)
+    rollback_timer = RollbackTimer(entry.identity, journal, timer_script)
     with DeferSignals() as signals:
         try:
             try:
-                if repair.cuts_off:  # it could cut the operator's connection
-                    rollback_timer.start(within)
+                if repair.cuts_off:
+                    rollback_timer.start(timer_seconds)
                 entry = _run_steps(journal, repair, entry, signals)
                 why = verify()
                 failed = bool(why)
@@ -114,7 +114,7 @@ class DeferSignals:
     NUMBERS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 
     def __init__(self) -> None:
-        self._shielded = False
+        self._is_deferring = False
         self._pending: int | None = None
         self._handlers: dict[int, Any] = {}
 
@@ -130,7 +130,7 @@ class DeferSignals:
 
     def _on_signal(self, number: int, _frame: Any) -> None:
         self._pending = number
-        if not self._shielded:
+        if not self._is_deferring:
             self._raise_pending()
 
     def _raise_pending(self) -> None:
@@ -141,17 +141,14 @@ class DeferSignals:
     @contextlib.contextmanager
     def deferring(self, *, check: bool = True) -> Iterator[None]:
         """Defers signals. At the end, raises StoppedError for a deferred one if `check` is true."""
-        self._shielded = True
+        self._is_deferring = True
         try:
             yield
         finally:
-            self._shielded = False
+            self._is_deferring = False
         if check:
             self._raise_pending()
 
-
-# A repair planned on another computer is based on files with stars in place of secrets. These functions apply
-# its change to the real file.
 
 AFFECTS_SECRET = "it affects a secret, which does not leave the node"
 _STAR = ord("*")

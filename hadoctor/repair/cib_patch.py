@@ -1,7 +1,7 @@
-"""Changes of the live CIB: as steps of a repair, as shell commands, and as the scheduler predicts them.
+"""Turns the difference between two CIBs into the steps of a repair.
 
-A patch is a single update of the CIB, so the cluster reacts only once. Pacemaker 1.1.12 and later support
-patches, and reject one whose result violates the schema."""
+A patch is a single update of the CIB, so the cluster reacts only once. Pacemaker 1.1.12 and later
+support patches, and reject one whose result violates the schema."""
 
 from __future__ import annotations
 
@@ -189,8 +189,6 @@ def _by_id(root: ET.Element) -> dict[tuple[str, str], ET.Element]:
     }
 
 
-# A change of the CIB as commands that people can read and type. Repairs use a patch instead.
-
 MAX_COMMAND_LENGTH = 240
 """The maximum length of a printed command. A larger change is easier to make in an editor."""
 
@@ -319,7 +317,7 @@ def _cibadmin(action: str, element: ET.Element) -> str:
 
 
 SCHEDULER_TIMEOUT = 20.0
-_NO_STOP = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
+_TASKS_WITHOUT_STOP = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
 
 
 class CibPrediction(NamedTuple):
@@ -346,10 +344,12 @@ def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibP
 def _disruption(action: ClusterAction) -> Disruption:
     if not action.resource:  # an action on a node, such as fencing
         return Disruption.FENCE_RISK
-    return Disruption.RESTART if action.task.lower().split()[0] in _NO_STOP else Disruption.FAILOVER
+    return (
+        Disruption.RESTART
+        if action.task.lower().split()[0] in _TASKS_WITHOUT_STOP
+        else Disruption.FAILOVER
+    )
 
-
-# A drill only sets the transient attribute `standby`, which disappears when the node restarts.
 
 STANDBY_TIMEOUT = 20.0
 
@@ -373,7 +373,7 @@ def standby_repair(node: str) -> Repair:
         online_command(node),
         _standby_attribute(node, "--query"),
         limit=STANDBY_TIMEOUT,
-        harmless=True,  # the undo also succeeds if the standby never began
+        harmless=True,
     )
     return Repair(
         f"put '{node}' on standby for a drill",

@@ -49,8 +49,7 @@ class Consent(NamedTuple):
         cost, missing = job.disruption, []
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")
-        # `intent` is set if the job ends something that a person may have set on purpose. --yes alone
-        # does not cover that.
+        # --yes alone does not end something that a person may have set on purpose.
         if job.intent and self.yes and not self._selects(job):
             codes = job.selection
             missing.append(f"--select {codes}" if codes else "a confirmation without --yes")

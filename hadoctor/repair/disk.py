@@ -33,9 +33,8 @@ class ExistingFile(NamedTuple):
     def digest(self) -> str:
         return digest(self.data)
 
-    def as_saved_file(
-        self, copy: str
-    ) -> SavedFile:  # `copy` is the name of its backup in the journal
+    def as_saved_file(self, copy: str) -> SavedFile:
+        """Returns the record of this file. `copy` is the name of its backup in the journal."""
         state = self.state
         return SavedFile(
             self.digest,
@@ -135,14 +134,14 @@ def open_parent(path: str, owner: int = 0) -> Iterator[int]:
 class TempFile:
     """A new file next to its final place. `put` moves it there, `drop` deletes it."""
 
-    def __init__(self, folder: int, path: str, temporary: str) -> None:
+    def __init__(self, folder: int, path: str, temp_name: str) -> None:
         self.folder = folder
         self.name = os.path.basename(path)
-        self.temporary = temporary
+        self.temp_name = temp_name
 
     def write(self, data: bytes, attributes: FileAttributes) -> None:
         flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
-        handle = os.open(self.temporary, flags, 0o600, dir_fd=self.folder)
+        handle = os.open(self.temp_name, flags, 0o600, dir_fd=self.folder)
         with os.fdopen(handle, "wb") as stream:
             stream.write(data)
             stream.flush()
@@ -155,19 +154,19 @@ class TempFile:
             os.fsync(handle)
 
     def put(self) -> None:
-        os.replace(self.temporary, self.name, src_dir_fd=self.folder, dst_dir_fd=self.folder)
+        os.replace(self.temp_name, self.name, src_dir_fd=self.folder, dst_dir_fd=self.folder)
         os.fsync(self.folder)
 
     def drop(self) -> None:
         with contextlib.suppress(FileNotFoundError):
-            os.unlink(self.temporary, dir_fd=self.folder)
+            os.unlink(self.temp_name, dir_fd=self.folder)
 
 
 @contextlib.contextmanager
-def temp_file(path: str, temporary: str, data: bytes, attrs: FileAttributes) -> Iterator[TempFile]:
+def temp_file(path: str, temp_name: str, data: bytes, attrs: FileAttributes) -> Iterator[TempFile]:
     """Writes a temporary file next to `path`, replacing any stale one, and always deletes it at the end."""
     with open_parent(path) as folder, os_errors(path):
-        temp = TempFile(folder, path, temporary)
+        temp = TempFile(folder, path, temp_name)
         temp.drop()
         try:
             temp.write(data, attrs)
@@ -176,9 +175,9 @@ def temp_file(path: str, temporary: str, data: bytes, attrs: FileAttributes) -> 
             temp.drop()
 
 
-def put_file(path: str, temporary: str, data: bytes, attributes: FileAttributes) -> None:
+def put_file(path: str, temp_name: str, data: bytes, attributes: FileAttributes) -> None:
     """Replaces or creates a file atomically."""
-    with temp_file(path, temporary, data, attributes) as temp:
+    with temp_file(path, temp_name, data, attributes) as temp:
         temp.put()
 
 
@@ -188,9 +187,9 @@ def remove(path: str) -> None:
         os.fsync(folder)
 
 
-def remove_temp_file(path: str, temporary: str) -> None:
+def remove_temp_file(path: str, temp_name: str) -> None:
     with contextlib.suppress(RefusedError, OSError), open_parent(path) as folder:
-        os.unlink(temporary, dir_fd=folder)
+        os.unlink(temp_name, dir_fd=folder)
 
 
 def access(path: str) -> tuple[int, int, int]:
@@ -272,18 +271,18 @@ def link_target(path: str) -> str | None:
 
 
 def restore_links(
-    records: Iterable[LinkRecord], prior: Mapping[str, str], folders: Iterable[str], temporary: str
+    records: Iterable[LinkRecord], prior: Mapping[str, str], folders: Iterable[str], temp_name: str
 ) -> bool:
     """Corrects the links after an undo command. Those in `records` get their targets from before the repair,
     and all others those from just before the undo (`prior`). Returns whether any link was changed."""
     wanted = {record.link: record.before for record in records}
     for change in link_changes(prior, find_links(folders)):
         wanted.setdefault(change.link, change.before)
-    changed = [path for path, target in wanted.items() if put_link(path, temporary, target)]
+    changed = [path for path, target in wanted.items() if put_link(path, temp_name, target)]
     return bool(changed)
 
 
-def put_link(path: str, temporary: str, wanted: str | None) -> bool:
+def put_link(path: str, temp_name: str, wanted: str | None) -> bool:
     """Creates or removes a link. Returns False if it is already right."""
     if link_target(path) == wanted:
         return False
@@ -296,7 +295,7 @@ def put_link(path: str, temporary: str, wanted: str | None) -> bool:
             os.unlink(os.path.basename(path), dir_fd=handle)
             return True
         with contextlib.suppress(FileNotFoundError):
-            os.unlink(temporary, dir_fd=handle)
-        os.symlink(wanted, temporary, dir_fd=handle)
-        os.replace(temporary, os.path.basename(path), src_dir_fd=handle, dst_dir_fd=handle)
+            os.unlink(temp_name, dir_fd=handle)
+        os.symlink(wanted, temp_name, dir_fd=handle)
+        os.replace(temp_name, os.path.basename(path), src_dir_fd=handle, dst_dir_fd=handle)
     return True

@@ -1,4 +1,4 @@
-"""Finds the correct corosync.conf and authkey, and plans their transfer to the nodes that lack them."""
+"""Proposes which nodes get which version of corosync.conf and the authkey, if these differ."""
 
 from __future__ import annotations
 
@@ -58,12 +58,14 @@ class NoChoice(NamedTuple):
     why: str
 
 
-def choose_version(versions: Sequence[Version], unseen: int, *, proven: bool) -> Winner | NoChoice:
+def choose_version(
+    versions: Sequence[Version], unknown_count: int, *, proven: bool
+) -> Winner | NoChoice:
     """Chooses the correct version, by the majority and by what is running.
 
-    A wrong choice spreads a mistake to the whole cluster, so any uncertainty leaves it to a human. `unseen`
-    counts the nodes whose file is unknown. `proven` means that corosync itself has reported what it runs
-    with; only then can that decide without a majority."""
+    A wrong choice spreads a mistake to the whole cluster, so any uncertainty leaves it to a human.
+    `unknown_count` counts the nodes whose file is unknown. `proven` means that corosync itself has
+    reported what it runs with; only then can that decide without a majority."""
     usable = [version for version in versions if not version.defect]
     if not usable:
         return NoChoice("no node has a usable version")
@@ -76,8 +78,11 @@ def choose_version(versions: Sequence[Version], unseen: int, *, proven: bool) ->
             f" {running_rivals[0].names}"
         )
     decisive = proven and best.running and not running_rivals
-    if not decisive and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unseen:
-        hidden = ", and not all nodes could be compared" if unseen else ""
+    if (
+        not decisive
+        and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unknown_count
+    ):
+        hidden = ", and not all nodes could be compared" if unknown_count else ""
         return NoChoice(f"no version has a majority{hidden}")
     newest = max(versions, key=lambda version: version.number)
     if newest.number > best.number:
@@ -198,7 +203,7 @@ def encrypts(conf: CorosyncFile | None) -> bool:
 @lru_cache(maxsize=32)
 def why_rejected(text: bytes, release: Target) -> str:
     """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
-    # `subject` makes an input for the rules. Its `remarks` are the comments that could suppress findings.
+    # Without its `remarks`, no comment in the file can suppress a finding.
     file = subject(Source(CONF, text), release)._replace(remarks=())
     report = run([file], select_rules(), DEFAULTS._replace(corosync=release))
     return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
@@ -230,8 +235,8 @@ def _is_equivalent(conf: CorosyncFile, other: CorosyncFile) -> bool:
 
 
 MAX_SSH_ADDRESSES = 2
-_ON_PURPOSE = "somebody may have changed this file on purpose"
-_LOCAL = re.compile(
+_MAYBE_ON_PURPOSE = "somebody may have changed this file on purpose"
+_PER_NODE_KEYS = re.compile(
     r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*"
 )
 """Settings that may be right for only one node."""
@@ -279,7 +284,7 @@ def conf_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
         0o644,
         conf_test(FILE_ARG, target.release),
     )
-    concern = "" if old is None or why_rejected(old, target.release) else _ON_PURPOSE
+    concern = "" if old is None or why_rejected(old, target.release) else _MAYBE_ON_PURPOSE
     if source.quorate and not source.runs_with(correct):
         concern = f"corosync on {source.name} does not run with this version"
     return Transfer(target.name, order, concern, old, new)
@@ -304,7 +309,7 @@ def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
         FileOrigin(source.name, good.path, tuple(addresses[:MAX_SSH_ADDRESSES])),
         0o400,
     )
-    return Transfer(target.name, order, _ON_PURPOSE if old and old.size >= KEY_MIN else "")
+    return Transfer(target.name, order, _MAYBE_ON_PURPOSE if old and old.size >= KEY_MIN else "")
 
 
 def may_be_masked(text: bytes) -> bool:
@@ -349,7 +354,9 @@ def _conf_objection(correct: CorosyncFile, target: LiveHost) -> str:
 
 
 def _per_node_settings(conf: CorosyncFile) -> dict[str, str]:
-    return {key: entry.text for key, entry in conf.cmap.entries.items() if _LOCAL.fullmatch(key)}
+    return {
+        key: entry.text for key, entry in conf.cmap.entries.items() if _PER_NODE_KEYS.fullmatch(key)
+    }
 
 
 MIN_PYTHON = (3, 10)
@@ -365,8 +372,8 @@ class _SharedFile(NamedTuple):
     transfer: Callable[[LiveHost, LiveHost], Transfer | Excluded]
 
 
-_KEY = _SharedFile("authkey", Authkey, "CLU002", key_versions, key_transfer)
-_CONF = _SharedFile("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
+_KEY_FILE = _SharedFile("authkey", Authkey, "CLU002", key_versions, key_transfer)
+_CONF_FILE = _SharedFile("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
 
 
 class ManualTransfer(NamedTuple):
@@ -403,7 +410,10 @@ def proposals(hosts: Sequence[LiveHost], *, everywhere: bool = False) -> tuple[P
     With `everywhere` (--fix-cluster), nodes with an old Python or corosync 2 also get files, and the hosts'
     addresses decide a tie."""
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
-    plans = (_proposal(file, hosts, everywhere) for file in ((_CONF,) if inline else (_KEY, _CONF)))
+    plans = (
+        _proposal(file, hosts, everywhere)
+        for file in ((_CONF_FILE,) if inline else (_KEY_FILE, _CONF_FILE))
+    )
     return tuple(plan for plan in plans if plan is not None)
 
 
@@ -413,7 +423,7 @@ def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
     for name in ends:
         if all(host.name != name for host in hosts):
             return f"{name} no longer answers"
-    versions = (_KEY if transfer.is_key else _CONF).versions(hosts)
+    versions = (_KEY_FILE if transfer.is_key else _CONF_FILE).versions(hosts)
     same = any({*ends} <= {*version.nodes} for version in versions)
     return "" if same else f"the file still differs between {' and '.join(ends)}"
 
@@ -428,12 +438,12 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
         return Proposal(file.name, file.code, versions, missing, NoChoice(why))
     compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
-    unseen = max((len(hosts), *listed)) - len(compared)
+    unknown_count = max((len(hosts), *listed)) - len(compared)
     # A key is never `proven`: corosync does not reveal it, and its file may have changed since the start.
-    choice = choose_version(versions, unseen, proven=file is _CONF)
-    if isinstance(choice, NoChoice) and file is _CONF and everywhere:
+    choice = choose_version(versions, unknown_count, proven=file is _CONF_FILE)
+    if isinstance(choice, NoChoice) and file is _CONF_FILE and everywhere:
         checked = tuple(check_addresses(version, hosts) for version in versions)
-        if isinstance(by_addresses := choose_version(checked, unseen, proven=True), Winner):
+        if isinstance(by_addresses := choose_version(checked, unknown_count, proven=True), Winner):
             versions, choice = checked, by_addresses
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}

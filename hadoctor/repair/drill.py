@@ -1,4 +1,4 @@
-"""The failover drill: puts a node on standby, measures the outage, and brings the node back."""
+"""Runs the failover drill: puts a node on standby, measures the outage, and brings the node back."""
 
 from __future__ import annotations
 
@@ -83,15 +83,17 @@ def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> DrillPreview
     )
 
 
-LAYERS = ("quorum", "pacemaker", "resources", "fencing")
-RUNTIME = "RUN"
-"""Errors block a drill if their rule has this prefix (the running cluster), or is in one of LAYERS."""
+BLOCKING_LAYERS = ("quorum", "pacemaker", "resources", "fencing")
+RUNTIME_PREFIX = "RUN"
+"""Errors block a drill if their rule is in BLOCKING_LAYERS, or has this prefix (the running cluster)."""
 
 
 def blocking_errors(findings: Iterable[Reported]) -> Iterator[str]:
     for error in findings:
-        counts = error.code.startswith(RUNTIME) or layer_of_code(error.code) in LAYERS
-        if counts and error.severity is Severity.ERROR:
+        is_relevant = (
+            error.code.startswith(RUNTIME_PREFIX) or layer_of_code(error.code) in BLOCKING_LAYERS
+        )
+        if is_relevant and error.severity is Severity.ERROR:
             yield f"{error} (override with --ignore {error.code})"
 
 
@@ -296,7 +298,7 @@ def _idle_state(world: World) -> ClusterState | str:
         return str(error)
 
 
-MARGIN = 60
+TIMER_MARGIN = 60
 """Seconds after `DrillPlan.limit` until the node's rollback timer ends the standby on its own."""
 END_REASON = "the drill is over"
 MAX_RETRIES = 6
@@ -317,7 +319,7 @@ class DrillPlan(NamedTuple):
     targets: Targets
 
 
-class _Initial(NamedTuple):
+class _InitialState(NamedTuple):
     cluster: ClusterState
     cib: bytes
 
@@ -351,7 +353,7 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
             return run.outcome._replace(aborted=str(error))
 
 
-def _start_state(world: World, plan: DrillPlan) -> _Initial | str:
+def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
     """Returns the state right before the drill, or what has changed since the preview."""
     polled, cib = pacemaker_status(world), live_cib(world)
     if isinstance(polled, Unknown):
@@ -370,7 +372,7 @@ def _start_state(world: World, plan: DrillPlan) -> _Initial | str:
         return why
     if not current.same(plan.expected):
         return "the prediction has changed since the preview"
-    return _Initial(polled.cluster._replace(resources=current.before.resources), cib)
+    return _InitialState(polled.cluster._replace(resources=current.before.resources), cib)
 
 
 class _Drill:
@@ -379,7 +381,7 @@ class _Drill:
         world: World,
         session: NodeSession,
         plan: DrillPlan,
-        before: _Initial,
+        before: _InitialState,
         notify: Notify,
         stack: contextlib.ExitStack,
     ) -> None:
@@ -398,7 +400,9 @@ class _Drill:
         result = Result(Status.UNCHANGED)
         try:
             with signals.deferring():
-                result = self.session.begin(standby_repair(node), int(self.plan.limit) + MARGIN)
+                result = self.session.begin(
+                    standby_repair(node), int(self.plan.limit) + TIMER_MARGIN
+                )
             abort = self._run_standby() if result.status is Status.WAITING else result.why
         except StoppedError as error:
             abort = str(error)

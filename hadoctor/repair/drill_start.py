@@ -98,8 +98,6 @@ def start_drill(
     except (RefusedError, LostError) as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     with session:
-        # `recovered` has the earlier changes that were interrupted, and that opening the session has
-        # tried to roll back.
         for entry in session.recovered:
             result = "rolled back" if entry.state is EntryState.UNDONE else "rollback failed"
             operator.tell_step(f"interrupted earlier, {result}: {entry.title}")

@@ -1,4 +1,4 @@
-"""Runs the steps of a repair, and undoes them: on request, after an interruption, or by a timer.
+"""Runs the single steps of a repair, and undoes them. It also runs on the nodes, under Python 3.6.
 
 Commands come from a fixed list, are found in fixed folders and run with a fixed environment. A step is
 refused if the state is not as planned, and an undo if somebody has changed the state since."""
@@ -58,7 +58,7 @@ TIMEOUT = 15.0
 class Executor:
     def __init__(self, journal: Journal, identity: str) -> None:
         self.journal, self.identity = journal, identity
-        self.temporary = f".hadoctor-{identity}"  # the name under which a new file is written
+        self.temp_name = f".hadoctor-{identity}"  # the name under which a new file is written
 
     def prepare(self, step: Step, number: int) -> Record:
         """Returns the undo record of a step before it runs. Raises RefusedError if not as planned."""
@@ -89,7 +89,7 @@ class Executor:
         return FolderRecord(step.path, *_numeric_access(step.access))
 
     def _prepare_run(self, step: Run, number: int) -> Record:
-        if step.done and self._succeeds(step.done):  # a query for whether `do` is in effect
+        if step.done and self._succeeds(step.done):
             raise RefusedError(f"{sh('{}', step.do)}: already in effect")
         files = [
             FileRecord(path, self._back_up(path, f"{number}.{n}"), None)
@@ -106,7 +106,7 @@ class Executor:
         )
 
     def _prepare_nft(self, step: NftRule, number: int) -> Record:
-        if self._handles(step.table, step.chain, step.comment):
+        if self._nft_handles(step.table, step.chain, step.comment):
             raise RefusedError(f"{step.table} {step.chain}: the rule already exists")
         return NftRecord(step.table, step.chain, step.words, step.comment)
 
@@ -134,9 +134,9 @@ class Executor:
             disk.remove(step.path)
             return record
         attributes = _file_attributes(record.before, step.access)
-        with disk.temp_file(step.path, self.temporary, step.after, attributes) as draft:
+        with disk.temp_file(step.path, self.temp_name, step.after, attributes) as draft:
             if step.check:
-                copy = os.path.join(os.path.dirname(step.path), self.temporary)
+                copy = os.path.join(os.path.dirname(step.path), self.temp_name)
                 self._execute(tuple(word.replace(FILE_ARG, copy) for word in step.check), TIMEOUT)
             self._check_unchanged(step, record)
             draft.put()
@@ -183,7 +183,9 @@ class Executor:
             known = [record.before and record.before.digest, record.after]
             if (file and file.digest) not in known:
                 raise RefusedError(f"{record.path}: changed since the repair")
-        elif isinstance(record, AccessRecord) and disk.access(record.path) not in _stages(record):
+        elif isinstance(record, AccessRecord) and disk.access(record.path) not in _access_stages(
+            record
+        ):
             raise RefusedError(f"{record.path}: its owner or mode has changed since the repair")
         elif isinstance(record, RunRecord):
             for link in record.links:
@@ -202,7 +204,7 @@ class Executor:
         handlers[type(record)](record)
 
     def _undo_file(self, record: FileRecord) -> None:
-        disk.remove_temp_file(record.path, self.temporary)
+        disk.remove_temp_file(record.path, self.temp_name)
         file = disk.read_file(record.path)
         if (file and file.digest) == (record.before and record.before.digest):
             return
@@ -216,10 +218,10 @@ class Executor:
             data = self.journal.fetch(self.identity, record.before.copy)
             if disk.digest(data) != record.before.digest:
                 raise RefusedError(f"{record.path}: the saved copy is damaged")
-            disk.put_file(record.path, self.temporary, data, FileAttributes.like(record.before))
+            disk.put_file(record.path, self.temp_name, data, FileAttributes.like(record.before))
 
     def _undo_access(self, record: AccessRecord) -> None:
-        disk.set_access(record.path, record.before, _stages(record))
+        disk.set_access(record.path, record.before, _access_stages(record))
 
     def _undo_folder(self, record: FolderRecord) -> None:
         if os.path.isdir(record.folder) and not os.path.islink(record.folder):
@@ -230,7 +232,6 @@ class Executor:
         # After the command, restore the exact contents of files that nobody has changed since.
         intact = [old for old in record.touched if record.ended and _digest(old.path) == old.after]
         links = disk.find_links(record.folders)
-        # `done` tests whether the command is in effect. A `harmless` undo succeeds even if it is not.
         always_undo = record.harmless or not record.done
         # If the links are known, `restore_links` restores them, so a failure of the undo command is ignored.
         # It fails for a unit that was disabled by its alias, as that name no longer exists.
@@ -240,7 +241,7 @@ class Executor:
                 self._execute(record.undo, record.limit)
             else:
                 self._run(record.undo, record.limit)
-        if record.ended and disk.restore_links(record.links, links, record.folders, self.temporary):
+        if record.ended and disk.restore_links(record.links, links, record.folders, self.temp_name):
             self._run(("systemctl", "daemon-reload"), record.limit)
         for old in intact:
             if _digest(old.path) != (old.before and old.before.digest) or not _same_mtime(old):
@@ -248,10 +249,10 @@ class Executor:
 
     def _undo_nft(self, record: NftRecord) -> None:
         place = (*record.table.split(" ", 1), record.chain)
-        for handle in self._handles(record.table, record.chain, record.comment):
+        for handle in self._nft_handles(record.table, record.chain, record.comment):
             self._execute(("nft", "delete", "rule", *place, "handle", str(handle)), TIMEOUT)
 
-    def _handles(self, table: str, chain: str, comment: str) -> list[int]:
+    def _nft_handles(self, table: str, chain: str, comment: str) -> list[int]:
         proc = self._run(("nft", "-j", "list", "chain", *table.split(" ", 1), chain), TIMEOUT)
         if isinstance(proc, Unknown) or not proc.ok:
             return []
@@ -300,7 +301,7 @@ def _file_attributes(before: SavedFile | None, access: Access) -> FileAttributes
     return FileAttributes(*_numeric_access(access))
 
 
-def _stages(record: AccessRecord) -> list[tuple[int, int, int]]:
+def _access_stages(record: AccessRecord) -> list[tuple[int, int, int]]:
     """Returns every mode, owner and group that a file passes through while its access is changed."""
     (mode, owner, group), (new_mode, new_owner, new_group) = record.before, record.after
     return [record.before, (new_mode, owner, group), (mode, new_owner, new_group), record.after]
@@ -486,7 +487,7 @@ MAX_ATTEMPTS = 12
 RETRY_PAUSE = 5.0
 
 
-def main(identity: str, seconds: str, base: str, *watched: str) -> None:
+def main(identity: str, seconds: str, state_dir: str, *watched: str) -> None:
     """Runs the timer: rolls a repair back if nobody has confirmed it in time. If `watched`, it also does so
     when standard input closes, which happens when the repairing process ends."""
     why = "nobody confirmed it in time"
@@ -497,7 +498,7 @@ def main(identity: str, seconds: str, base: str, *watched: str) -> None:
             time.sleep(ORPHAN_WAIT)
     else:
         time.sleep(float(seconds))
-    journal = Journal(base)
+    journal = Journal(state_dir)
     with contextlib.ExitStack() as stack:
         stack.callback(remove_timer, identity, journal)
         with contextlib.suppress(RefusedError):

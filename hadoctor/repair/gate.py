@@ -65,7 +65,7 @@ from hadoctor.thing import ThingKind, port
 
 SCHEDULER_TIMEOUT = 60.0
 NOTHING_MOVES = "no resource moves or stops"
-_NO_ANSWER = "Pacemaker does not answer on any node"
+PACEMAKER_SILENT = "Pacemaker does not answer on any node"
 _BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")  # a firewall blocks corosync's links
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
@@ -118,13 +118,16 @@ class Gate:
         if not self.status.nodes.keys() >= {*rollout.nodes}:
             return Prediction()
         prediction = self.tasks(tasks_of(rollout))
-        return prediction._replace(objections=tuple(_harm(prediction, _ALL_BUT_MOVES)))
+        return prediction._replace(objections=tuple(_loss_objections(prediction, _ALL_BUT_MOVES)))
 
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
         refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())  # an undo may cut a link
-        dangers = (*state_objections(tasks, self._access, self.status), *_harm(prediction, refused))
+        dangers = (
+            *state_objections(tasks, self._access, self.status),
+            *_loss_objections(prediction, refused),
+        )
         default_lines = (NOTHING_MOVES,) if self.status.running(PACEMAKER) else ()
         return prediction._replace(
             lines=prediction.lines or default_lines,
@@ -167,7 +170,7 @@ class Gate:
             return Prediction()
         is_silent = self.status.running(PACEMAKER) and self.status.pacemaker() is None
         if is_silent and not opens_firewall_links(repair.cures):
-            return Prediction(objections=(_NO_ANSWER,))
+            return Prediction(objections=(PACEMAKER_SILENT,))
 
         def follow(simulation: Simulation) -> None:
             for command in commands:
@@ -226,7 +229,9 @@ class Gate:
                 prediction = simulation.result()
         except (SchedulerError, SyntaxError) as error:
             return Prediction(objections=(f"cannot ask the scheduler: {error}",))
-        return prediction._replace(objections=(*prediction.objections, *_harm(prediction, refused)))
+        return prediction._replace(
+            objections=(*prediction.objections, *_loss_objections(prediction, refused))
+        )
 
 
 def local_gate(access: NodeAccess, local: str, running: RunningMap | Unknown) -> Gate:
@@ -251,20 +256,17 @@ def _changes_cib(command: Argv) -> bool:
     return command[:2] == ("cibadmin", "--patch")
 
 
-def _harm(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
+def _loss_objections(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
     """Yields an objection if a loss of a `refused` kind remains at the end of the change."""
     if texts := describe_losses(loss for loss in prediction.lasting_losses if loss.kind in refused):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
-
-
-# These functions yield objections that a simulation does not show: watchdogs, DLM, files and members.
 
 
 def unmet_conditions(
     conditions: Iterable[Action], tasks: Iterable[Task], access: NodeAccess, status: ClusterStatus
 ) -> Iterator[str]:
     """Yields why a rollout with these conditions and tasks does not apply to this cluster."""
-    for action in conditions:  # Require is about membership, Expect about a command's output
+    for action in conditions:
         if isinstance(action, Require):
             yield from unmet_requirement(status, action)
         elif isinstance(action, Expect):
@@ -314,7 +316,7 @@ def state_objections(
         and status.pacemaker() is None
         and not any(isinstance(action, Start) for action in actions)
     ):
-        yield _NO_ANSWER
+        yield PACEMAKER_SILENT
     starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
     for name in sorted({name for action in starts for name in action.nodes}):
         if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):
@@ -323,16 +325,18 @@ def state_objections(
         yield from _proxmox_objections(access, status)
     for action in (action for action in actions if isinstance(action, WhileStopped)):
         yield from watchdog_objections(access, status, action)
-        yield from _transients(action, access, status)
+        yield from _transient_attribute_objections(action, access, status)
     unmanaged = [task for task in all_tasks(tasks) if isinstance(task.action, InMaintenance)]
-    frozen = {task.number for task in all_tasks(unmanaged)}  # run in maintenance mode
+    in_maintenance = {task.number for task in all_tasks(unmanaged)}
     for task in all_tasks(tasks):
         if isinstance(task.action, (Start, WhileStopped)):
             yield from start_objections(status, task.action)
         if isinstance(task.action, (Start, Reload, Execute)):
             return  # From here on, the members may be different.
         if isinstance(task.action, WhileStopped):
-            yield from stop_objections(status, task.action, maintenance=task.number in frozen)
+            yield from stop_objections(
+                status, task.action, maintenance=task.number in in_maintenance
+            )
 
 
 def why_not_idle(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
@@ -466,7 +470,9 @@ def _proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[s
             yield f"the HA manager of Proxmox VE is in use; do this by hand, and first {PAUSE_HA}"
 
 
-def _transients(action: WhileStopped, access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+def _transient_attribute_objections(
+    action: WhileStopped, access: NodeAccess, status: ClusterStatus
+) -> Iterator[str]:
     """Objects if a restart of Pacemaker would end a standby or maintenance that somebody else began."""
     answer = status.pacemaker(action.nodes)
     cib = live_cib(access.world(answer[0])) if answer and PACEMAKER in action.units else None

@@ -1,4 +1,4 @@
-"""What works in a cluster at one moment, the comparison of two moments, and the verdict on a change."""
+"""Records what works in a cluster at one moment, and finds the losses between two moments."""
 
 from __future__ import annotations
 
@@ -249,7 +249,7 @@ def _pauses(cluster: ClusterState) -> dict[str, str]:
 
 RECOVERY_TIMEOUT = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
-_PERMANENT = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
+_LOSSES_THAT_STAY = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
 _REACTING = "the cluster is still reacting"
 
 
@@ -272,7 +272,9 @@ class Baseline:
             worse[:] = [loss for loss in lost if not accepted.covers(loss)]
             busy = polled.in_transition
             reacting = "the cluster is busy" if busy and accepted.disruption else ""
-            return next((loss.text for loss in worse if loss.kind not in _PERMANENT), reacting)
+            return next(
+                (loss.text for loss in worse if loss.kind not in _LOSSES_THAT_STAY), reacting
+            )
 
         def progressing() -> bool:
             catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}

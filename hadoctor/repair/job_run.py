@@ -48,8 +48,7 @@ class JobRun:
         self._tell = operator.tell_step
         self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
         self._before = planner.report_on(job.node)
-        # The baseline records the health of the cluster before the job. A copied file has no effect on the
-        # running daemons, so it needs none.
+        # A copied file has no effect on the running daemons, so it needs no baseline.
         is_copy = isinstance(job.work, Transfer)
         self._baseline = None if is_copy else operations.baseline(sessions.access, self._tell)
         self._losses: list[LiveLoss] | None = None
@@ -93,8 +92,6 @@ class JobRun:
                     result = session.begin(work)
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
-                # `WAITING` means that the change is applied, but not yet confirmed. `cuts_off` means that a
-                # mistake in it could cut the operator's connection.
                 may_cut_connection = (
                     isinstance(work, Repair) and work.cuts_off and result.status is Status.WAITING
                 )
@@ -128,7 +125,6 @@ class JobRun:
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
             return why_unverified(work, self._planner.hosts())
-        # `settle` is the number of seconds within which the findings of a repair must be gone.
         limit = work.settle if isinstance(work, Repair) else SETTLE_SECONDS
         try:
             why = why_unresolved(
@@ -182,7 +178,6 @@ class JobRun:
         """Returns the harm that a rollback would do, or an empty string."""
         if isinstance(work, Transfer):
             return ""
-        # Each `Run` step runs a command, and `undo` is the command that reverses it.
         commands = [step.undo for step in reversed(work.steps) if isinstance(step, Run)]
         prediction = self._operations.gate(self._sessions.access, self._nodes).undo(
             self._job.node, work.cures, commands

@@ -46,10 +46,16 @@ from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
 from hadoctor.rule import When
 from hadoctor.target import Targets
 
-_CLUSTER_WIDE = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
+_CLUSTER_WIDE_PROGRAMS = (
+    "cibadmin",
+    "corosync-cfgtool",
+    "crm_attribute",
+    "crm_resource",
+    "stonith_admin",
+)
 SELECTED_WITH = {"FEN008": "RES022"}
 """For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
-_WARNING = "Do not follow these steps until the reason above is resolved."
+_UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
 class Scope(Enum):
@@ -154,14 +160,15 @@ def stops_cluster(rollout: Rollout) -> bool:
 
 def repair_plan(
     proposals: Sequence[Proposal],
-    joint: Sequence[Procedure],
+    cluster_procedures: Sequence[Procedure],
     plans: Mapping[str, Plan],
     facts: Mapping[str, Facts],
     gate: Gate,
-    judge: Callable[[Rollout], Prediction],
+    predict: Callable[[Rollout], Prediction],
 ) -> RepairPlan:
-    """Turns all plans into ordered jobs. `joint` has the procedures for the whole cluster, and `plans` those
-    of single nodes. `judge` is the gate's check for a rollout, which needs access to all nodes."""
+    """Turns all plans into ordered jobs. `cluster_procedures` has the procedures for the whole cluster,
+    and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
+    all nodes."""
     copies = [
         Job(copy.order.title, copy, copy.node) for file in proposals for copy in file.transfers
     ]
@@ -174,10 +181,10 @@ def repair_plan(
                 repairs.append(job)
             else:
                 manual[name].append(job)
-    waiting = any(job.is_prerequisite for job in (*copies, *repairs))
+    has_prerequisites = any(job.is_prerequisite for job in (*copies, *repairs))
     shared: list[Job] = []
-    for procedure in joint:
-        job = _cluster_job(procedure, facts, judge, later=waiting)
+    for procedure in cluster_procedures:
+        job = _cluster_job(procedure, facts, predict, after_other_jobs=has_prerequisites)
         if isinstance(job, Job):
             shared.append(job)
         else:
@@ -193,7 +200,7 @@ def repair_plan(
             if procedure.urgency is not Urgency.LATER and procedure.repair:
                 job = _node_job(name, procedure.repair, plan, gate)
             elif procedure.urgency is not Urgency.LATER:
-                job = _cluster_job(procedure, facts, judge)
+                job = _cluster_job(procedure, facts, predict)
             if isinstance(job, Job):
                 by_urgency[procedure.urgency].append(job)
             manual[name].append(procedure if isinstance(job, Job) else job)
@@ -231,18 +238,18 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
 def _cluster_job(
     procedure: Procedure,
     facts: Mapping[str, Facts],
-    judge: Callable[[Rollout], Prediction],
+    predict: Callable[[Rollout], Prediction],
     *,
-    later: bool = False,
+    after_other_jobs: bool = False,
 ) -> Job | Procedure:
-    """Returns a job, or the procedure if hadoctor cannot carry it out. `later` means that it runs after
-    other jobs, and only then is it clear whether it is safe."""
+    """Returns a job, or the procedure if hadoctor cannot carry it out. `after_other_jobs` means that it
+    runs after other jobs, and only then is it clear whether it is safe."""
     for rollout in procedure.rollouts:
-        prediction = judge(rollout)
+        prediction = predict(rollout)
         rolling = _with_standby(rollout) if prediction.applies and prediction.objections else None
-        if rolling and not judge(rolling).objections:
-            rollout, prediction = rolling, judge(rolling)
-        if later and prediction.objections:
+        if rolling and not predict(rolling).objections:
+            rollout, prediction = rolling, predict(rolling)
+        if after_other_jobs and prediction.objections:
             prediction = Prediction(("nothing yet, as that depends on the changes above",))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
@@ -277,7 +284,7 @@ def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str
 
 def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
-    lines = (_WARNING, *without_prompt(procedure.lines)) if procedure.lines else ()
+    lines = (_UNSAFE_WARNING, *without_prompt(procedure.lines)) if procedure.lines else ()
     return procedure._replace(why="; ".join(prediction.objections), lines=lines, rollouts=())
 
 
@@ -290,7 +297,9 @@ def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
     unique: dict[object, Job] = {}
     for job in jobs:
         steps = job.work.steps if isinstance(job.work, Repair) else (None,)
-        for_all = all(isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE for step in steps)
+        for_all = all(
+            isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS for step in steps
+        )
         unique.setdefault((_work(job), "" if for_all else job.node), job)
     return tuple(unique.values())
 

@@ -173,11 +173,9 @@ class RepairLoop:
             self._planner.installed.append(result.job.work)
         self._operator.tell(events.JobEnded(result))
 
-    # Interrupted runs are dealt with first, as it is only clear afterwards which other repairs are needed.
-
     def _recover(self, sessions: Sessions) -> bool:
         """Reports the repairs that were interrupted, and finishes interrupted rollouts. Returns whether
-        there were any."""
+        there were any. This comes first, as it is only clear afterwards which other repairs are needed."""
         recovered = [
             (name, entry) for name, session in sessions.items() for entry in session.recovered
         ]
@@ -189,7 +187,6 @@ class RepairLoop:
         unfinished = [run for run in runs if run.is_unfinished]
         for run in unfinished:
             job = self._show_interrupted(run, sessions.access)
-            # `run.doubt` says why the run must not be resumed, if there is such a reason.
             if refusal := run.doubt or self._consent_refusal(job):
                 self._operator.tell(events.InterruptedRunRefused(job, run, refusal))
                 self._failed = True

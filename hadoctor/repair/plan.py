@@ -1,5 +1,5 @@
-"""Plans the repairs of one node, which hadoctor carries out, and its procedures, which are instructions for
-a human. Each has `cures`, the findings that it fixes. They are ordered by urgency."""
+"""Plans the repairs of one node, which hadoctor carries out, and its procedures, which are instructions
+for a human."""
 
 from __future__ import annotations
 
@@ -65,24 +65,26 @@ def plan_node(
     facts: Facts,
     world: World,
     targets: Targets,
-    shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
+    is_shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
 ) -> Plan:
     """Plans repairs and procedures for the findings, in the order of MODULES.
 
     `report` says which findings follow from others. Such a consequence gets no repair: it disappears with
-    its cause, or is planned when the cause is gone. `shown` says whether the user sees a finding; hidden
+    its cause, or is planned when the cause is gone. `is_shown` says whether the user sees a finding; hidden
     findings get no repair, but can prevent one."""
     repairs: list[Repair] = []
     procedures: list[Procedure] = []
     broken: list[str] = []
     files = shared_files(facts)
-    future = report.upgrade.preparations if report.upgrade else ()  # to fix before an upgrade
+    preparations = report.upgrade.preparations if report.upgrade else ()
     for planner in all_planners():
         matching = tuple(reported for reported in report.findings if reported.within(planner.codes))
-        pool = (
-            (prep for prep in future if prep.within(planner.codes)) if planner.upgrade else matching
+        candidates = (
+            (prep for prep in preparations if prep.within(planner.codes))
+            if planner.upgrade
+            else matching
         )
-        causes = tuple(cause for cause in pool if shown(cause) and not cause.follows_from)
+        causes = tuple(cause for cause in candidates if is_shown(cause) and not cause.follows_from)
         arguments = _arguments(planner, facts)
         if not causes or arguments is None:
             continue
@@ -142,10 +144,6 @@ def with_ha_paused(procedure: Procedure) -> Procedure:
     return procedure._replace(lines=lines)
 
 
-# An "intent" is a setting that a person may have made on purpose, such as a standby. hadoctor ends it without
-# asking only if it is a day old, and so counts as forgotten.
-
-
 def intent_of_finding(reported: Reported, facts: Facts) -> str:
     """Returns who set what a finding is about, and when. Empty if it is a fault or a forgotten setting."""
     changes = facts.get(Changes)
@@ -179,7 +177,7 @@ def _who_set(intent: Intent, changes: Changes | Unknown) -> str:
 
 
 class _Rank(NamedTuple):
-    waits: bool
+    can_wait: bool
     """Whether the finding can wait, as it is only about the configuration or the past."""
     place: int  # the position of its cause in the report
     deliberate: bool = False
@@ -195,12 +193,14 @@ def sort_by_urgency(planned: Plan, report: Report, *, selected: bool = False) ->
     outdated = {prep.code for prep in report.upgrade.preparations} if report.upgrade else set()
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
-        waits = group[0].severity is Severity.INFO or not is_current_problem(group)
+        can_wait = group[0].severity is Severity.INFO or not is_current_problem(group)
         top_error = place == 0 and group[0].severity >= Severity.ERROR
         deliberate = may_be_deliberate(group[0]) and not top_error and group[0].code not in outdated
         for finding in group:
-            ranks.setdefault((finding.code, finding.finding.about), _Rank(waits, place, deliberate))
-    broken = any(not urgency.waits for urgency in ranks.values())
+            ranks.setdefault(
+                (finding.code, finding.finding.about), _Rank(can_wait, place, deliberate)
+            )
+    has_current_problem = any(not urgency.can_wait for urgency in ranks.values())
 
     def rank(item: Repair | Procedure) -> _Rank:
         last = _Rank(False, len(ranks))
@@ -208,14 +208,16 @@ def sort_by_urgency(planned: Plan, report: Report, *, selected: bool = False) ->
 
     repaired = min(map(rank, planned.repairs), default=_Rank(False, -1))
 
-    def turn(procedure: Procedure) -> Urgency:
+    def urgency_of(procedure: Procedure) -> Urgency:
         urgency = rank(procedure)
-        if urgency.waits and (broken or urgency.deliberate) and not selected:
+        if urgency.can_wait and (has_current_problem or urgency.deliberate) and not selected:
             return Urgency.LATER
         return Urgency.FIRST if urgency < repaired else Urgency.AFTER
 
     ordered = sorted(planned.procedures, key=rank)
-    return planned._replace(procedures=tuple(item._replace(urgency=turn(item)) for item in ordered))
+    return planned._replace(
+        procedures=tuple(item._replace(urgency=urgency_of(item)) for item in ordered)
+    )
 
 
 CONFIG_FOLDERS = (

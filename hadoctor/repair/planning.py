@@ -165,9 +165,8 @@ class RepairPlanner:
         with self._operator.progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
-                # The gate predicts the effect of a change. Without ssh, the procedures for several nodes
-                # (rollouts) are only printed for the user, and must be predicted from this node's view of the
-                # cluster.
+                # Without ssh, rollouts are only printed for the user, and must be predicted from this
+                # node's view of the cluster.
                 gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 return repair_plan(
@@ -178,8 +177,6 @@ class RepairPlanner:
                     gate,
                     lambda rollout: gate_of_node().predict_printed(rollout),
                 ).within(scope)
-            # There is a proposal for each file that differs between the nodes. With `everywhere`, nodes with
-            # an old Python or corosync 2 get the files too.
             files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
             plans = self._node_plans(files)
@@ -266,13 +263,11 @@ class RepairPlanner:
         contradict the plan for the cluster. So a node with a suspect corosync.conf gets no plan, and one
         with a suspect authkey gets only repairs that disrupt nothing."""
         diagnoser, snapshots, causes = self._full_diagnoser, self.diagnosis.snapshots, self.causes()
-        # `doubtful` has the nodes that may have a wrong copy of the file.
         suspect_files = {name: file.file for file in files for name in file.doubtful}
         # The rules are loaded before the threads start, as loading them is not thread-safe. The rules that
         # compare nodes (`peers`) are not needed.
         diagnoser.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
-        # The preparations are the findings whose edits can be made before a planned upgrade.
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
         upgrade_targets = self._request.targets if preparations else None
         for_node = partial(

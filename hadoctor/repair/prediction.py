@@ -1,4 +1,4 @@
-"""Simulates the steps of a change without making it: corosync's membership, and the resources."""
+"""Simulates the steps of a change without making it, and predicts what the cluster would lose."""
 
 from __future__ import annotations
 
@@ -109,7 +109,7 @@ class QuorumModel:
         self.partitions = {name: polled.partition(name) for name in polled.nodes}
         self.files: dict[tuple[str, str], object] = {}
         """By node and path: the files that will have changed."""
-        self._loaded: dict[str, Corosync] = {}  # the file that each node starts with
+        self._started_with: dict[str, Corosync] = {}
         self._crypto: dict[str, Crypto] = {}  # of the nodes that have started or reloaded
         self._votes = {
             name: _vote_count(node.quorum)
@@ -257,11 +257,11 @@ class QuorumModel:
         )
         self._crypto[name] = conf.crypto
         if started:
-            self._loaded[name] = conf
+            self._started_with[name] = conf
 
     def _can_join(self, name: str, other: str) -> bool:
         """Returns whether a node that starts and one that runs would form a cluster."""
-        new, old = self._loaded[name], self._loaded.get(other)
+        new, old = self._started_with[name], self._started_with.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
             # If `name` had quorum apart from `other` and its settings stay, a restart does not unite them.
@@ -282,12 +282,12 @@ class QuorumModel:
         links, peer = self.before[name].links, self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
         # They join, unless `other` keeps running and all links that they still share are known to be down.
-        return any(known) or not (were_together and known) or other in self._loaded
+        return any(known) or not (were_together and known) or other in self._started_with
 
     def _connect(self, name: str, other: str) -> None:
         """Reconnects the links that worked before, unless their ends now use other addresses or ports."""
-        new = self._loaded[name]
-        old = self._loaded.get(other) or self._running_conf(other, new)
+        new = self._started_with[name]
+        old = self._started_with.get(other) or self._running_conf(other, new)
         intact = intact_links(old, new) if old else set()
         for end, peer in ((name, other), (other, name)):
             nodeid, links = self._status.nodes[peer].nodeid, dict(self.nodes[end].links)
@@ -333,7 +333,7 @@ _AGENT_FAILING_PROBE = "ocf:pacemaker:attribute"
 """An agent whose probe fails instead of setting its attribute again."""
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
 """Name prefixes of the agents that are known to set their promotion score in a probe."""
-_TRANSIENT = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
+_LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
 """The losses that every standby causes, so the plan does not list them."""
 
 
@@ -371,26 +371,28 @@ class Simulation:
         self._undoing = undoing
         self.membership = QuorumModel(access, polled)
         answer = polled.pacemaker()
-        self._main = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
+        self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
         self.frozen = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
-        self._now: ResourceHealth | None = None  # the latest simulated state
+        self._latest: ResourceHealth | None = None  # the simulated state
         self._lines: list[str] = []
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
-        self._alone: set[str] = set()
+        self._isolated: set[str] = set()
 
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
-        # `_state` sets `_baseline` together with `_now`; both are missing if no resource was simulated.
-        lasting = list(losses(Health(old, self._now and self._baseline), Health(nodes, self._now)))
+        # `_state` sets `_baseline` together with `_latest`; both are missing if no resource was simulated.
+        lasting = list(
+            losses(Health(old, self._latest and self._baseline), Health(nodes, self._latest))
+        )
         unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
         return Prediction(
             tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
             frozenset({*self._losses, *lasting}),
             tuple(lasting),
             tuple(dict.fromkeys(self._objections)),
-            isolated_nodes=frozenset(self._alone),
+            isolated_nodes=frozenset(self._isolated),
             joining=frozenset(
                 name for name, node in nodes.items() if node.members > old[name].members
             ),
@@ -439,7 +441,7 @@ class Simulation:
 
     def join(self, node: str) -> None:
         """Simulates that a node on which Pacemaker already runs joins the main partition."""
-        state = self._state() if node not in self._main and not self.frozen else None
+        state = self._state() if node not in self._main_partition and not self.frozen else None
         name = state and state.cluster.name_of(self._status.nodes[node].nodeid)
         if state and name:
             self._advance(f"once {node} has joined", state, "--node-up", name)
@@ -458,11 +460,11 @@ class Simulation:
     def _state(self, *, managed: bool = True) -> ResourceHealth | None:
         """Returns the latest simulated state. The first one is the state that the cluster would reach without
         any change. With `managed`, maintenance mode counts as ended, since it only postpones the damage."""
-        if self._now is None and self._live_state:
+        if self._latest is None and self._live_state:
             cib = self._live_state.cib
             cib = status.without_maintenance(cib) if managed else cib
-            self._now = self._baseline = self._settle(self._live_state._replace(cib=cib))
-        return self._now
+            self._latest = self._baseline = self._settle(self._live_state._replace(cib=cib))
+        return self._latest
 
     def _settle(self, state: ResourceHealth, *event: str) -> ResourceHealth:
         transition = settle(self._scheduler, state.cib, *event)
@@ -472,11 +474,13 @@ class Simulation:
         return state._replace(cluster=cluster, cib=transition.cib)
 
     def _advance(self, when: str, changed: ResourceHealth, *event: str) -> None:
-        before, self._now = self._state(), self._settle(changed, *event)
+        before, self._latest = self._state(), self._settle(changed, *event)
         assert before is not None
-        self._record_losses(when, before, self._now)
-        old, new = (active_nodes(state.cluster, before.pacemaker) for state in (before, self._now))
-        for (id_, node), why in before.unfit_replicas.items():  # replicas that must not be promoted
+        self._record_losses(when, before, self._latest)
+        old, new = (
+            active_nodes(state.cluster, before.pacemaker) for state in (before, self._latest)
+        )
+        for (id_, node), why in before.unfit_replicas.items():
             if id_ in old.keys() & new and node in {*new[id_].promoted} - {*old[id_].promoted}:
                 self._objections.append(f"{id_} may lose data if promoted on {node}: {why}")
 
@@ -484,21 +488,23 @@ class Simulation:
         new_losses = [
             loss
             for loss in resource_losses(before, after)
-            if not when or loss.kind not in _TRANSIENT
+            if not when or loss.kind not in _LOSSES_OF_ANY_STANDBY
         ]
         self._losses.update(new_losses)
         self._lines += (f"{when}: {text}" if when else text for text in describe_losses(new_losses))
 
     def _unames(self, nodes: Iterable[str]) -> list[str]:
         """Returns Pacemaker's names for those of the nodes that take part in running the resources."""
-        active = self._main.intersection(self._status.running(PACEMAKER), nodes)
+        active = self._main_partition.intersection(self._status.running(PACEMAKER), nodes)
         return [self._status.uname(node) for node in sorted(active)]
 
     def _leave(self, nodes: tuple[str, ...]) -> None:
         """Simulates a stop of nodes: they lose their resources as on standby."""
         names = self._unames(nodes)
         if names and not self.frozen:
-            self.standby(names, listed(nodes), everywhere=names == self._unames(self._main))
+            self.standby(
+                names, listed(nodes), everywhere=names == self._unames(self._main_partition)
+            )
 
     def standby(self, names: list[str], label: str, *, everywhere: bool = False) -> None:
         """Simulates a standby of the nodes with these Pacemaker names. `everywhere`: they are all nodes."""
@@ -511,8 +517,8 @@ class Simulation:
                 self._switch_over(state, names)
 
     def _switch_over(self, before: ResourceHealth, names: list[str]) -> None:
-        assert self._now is not None
-        places = active_nodes(self._now.cluster, before.pacemaker)
+        assert self._latest is not None
+        places = active_nodes(self._latest.cluster, before.pacemaker)
         for resource, old_place in active_nodes(before.cluster, before.pacemaker).items():
             for name in set(old_place.promoted).intersection(names):
                 if resource not in places or not places[resource].promoted:
@@ -527,8 +533,8 @@ class Simulation:
                     self._lines.append(text)
                     self._losses.add(LiveLoss(LossKind.REPLICA, resource, text))
                     score = score_attribute(resource)
-                    cib = status.with_attribute(self._now.cib, name, score, VETO)
-                    self._now = self._now._replace(cib=cib)
+                    cib = status.with_attribute(self._latest.cib, name, score, VETO)
+                    self._latest = self._latest._replace(cib=cib)
 
     def _end_standby(self, nodes: tuple[str, ...]) -> None:
         names = self._unames(nodes)
@@ -545,16 +551,16 @@ class Simulation:
         self.tasks(inner)
         self._start(action)
         if with_pacemaker and (state := self._state()):
-            self._now = state._replace(cib=self._after_restart(state, action.nodes))
+            self._latest = state._replace(cib=self._after_restart(state, action.nodes))
             self._end_standby(action.nodes)
 
     def _start(self, action: Start | WhileStopped) -> None:
         nodes = action.nodes
         self._objections += self.membership.start(nodes, action.units)
         if COROSYNC in action.units:
-            self._alone |= {node for node in nodes if not self.membership.joined(node)}
+            self._isolated |= {node for node in nodes if not self.membership.joined(node)}
         outside = [node for node in nodes if not self._unames([node])]
-        if PACEMAKER in action.units and outside and self._main:
+        if PACEMAKER in action.units and outside and self._main_partition:
             self._lines.append(
                 f"once {listed(outside)} has joined, resources may start or move there"
             )
@@ -563,14 +569,14 @@ class Simulation:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
         names, kept = self._unames(nodes), {*self._restored_attributes(state, self._unames(nodes))}
         cib = status.without_attributes(state.cib, names, lambda name: name not in kept)
-        for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main:
+        for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main_partition:
             other = live_cib(self._access.world(node))
             newer = isinstance(other, bytes) and status.version(other) > status.version(cib)
             if newer and state.pacemaker.primitives:
                 self._objections.append(
                     f"the CIB on {node} has a higher version, and would replace that of the cluster"
                 )
-        return status.without_tickets(cib) if names == self._unames(self._main) else cib
+        return status.without_tickets(cib) if names == self._unames(self._main_partition) else cib
 
     def _restored_attributes(self, state: ResourceHealth, names: Collection[str]) -> Iterator[str]:
         """Yields the transient attributes that agents set again at a start, or in a maintenance probe."""

@@ -1,4 +1,5 @@
-"""What the planners work with: their context, and the procedures that they write for a human."""
+"""A procedure is a list of instructions for a human. This module defines it, and writes one for a
+repair."""
 
 from __future__ import annotations
 
@@ -104,15 +105,14 @@ def _is_text(data: bytes) -> bool:
         return False
 
 
-# Files that must be the same on all nodes of a cluster. No repair writes them: a node with a
-# different version can lose the others at its next start. The change becomes a procedure instead.
-
 KEYS = ("/etc/corosync/authkey", "/etc/pacemaker/authkey")
-PROXMOX = "/etc/pve/"
+PROXMOX_FOLDER = "/etc/pve/"
 """The file system that Proxmox VE shares between its nodes."""
 
 
 def shared_files(facts: Facts) -> frozenset[str]:
+    """Returns the files that must be the same on all nodes. No repair writes them, as a node with a
+    different version can lose the others at its next start."""
     corosync = facts.get(Corosync)
     key = corosync.text("totem.keyfile") if isinstance(corosync, Corosync) else None
     return frozenset((CONF, *KEYS, *([os.path.normpath(key)] if key else ())))
@@ -121,7 +121,7 @@ def shared_files(facts: Facts) -> frozenset[str]:
 def manual_edit(repair: Repair, files: frozenset[str]) -> Procedure | None:
     """Returns a procedure in place of a repair that writes one of `files`; None if it writes none."""
     written = [path for step in repair.steps for path in _written_paths(step)]
-    if not any(path in files or path.startswith(PROXMOX) for path in written):
+    if not any(path in files or path.startswith(PROXMOX_FOLDER) for path in written):
         return None
     lines = (
         "On one node:",
@@ -164,7 +164,7 @@ T = TypeVar("T")
 class Context(NamedTuple):
     """The first argument of a planner. `world` reads the state of the machine that a step expects."""
 
-    findings: tuple[Reported, ...]  # called `cures` where a repair fixes them
+    findings: tuple[Reported, ...]
     """The findings to repair, with the codes that the planner is for; at least one."""
     related: tuple[Reported, ...]
     """All findings with these codes, even consequences and infos. Check them for reasons not to repair."""
@@ -244,9 +244,9 @@ class PlanRule(NamedTuple):
 def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], PlanRule]:
     """Registers a planner for some codes. Like a rule, it asks for facts by its parameters' types."""
 
-    def maker(make: Callable[..., Repairs]) -> PlanRule:
+    def register(make: Callable[..., Repairs]) -> PlanRule:
         hints = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
         needs, optional = fact_kinds(hints)
         return PlanRule(codes, make, needs, optional, upgrade)
 
-    return maker
+    return register

@@ -1,4 +1,4 @@
-"""Polls the nodes for their daemons, quorum and Pacemaker, and waits for a state."""
+"""Polls the nodes for their daemons, quorum and Pacemaker, and says whether the cluster is still busy."""
 
 from __future__ import annotations
 
@@ -206,24 +206,25 @@ def wait(
 ) -> str:
     """Polls until `obstacle` has returned an empty string `times` times in a row. Gives up after `limit`
     seconds in which `progressing` was never true, and then returns the last obstacle."""
-    start = since = time.monotonic()
+    start = last_progress = time.monotonic()
     successes, announced = 0, set()
     while True:
         why = obstacle()
         successes = 0 if why else successes + 1
         if successes >= times:
             return ""
-        clock = time.monotonic()
-        since = clock if why and progressing() else since
-        if why and (clock >= since + limit or clock >= start + MAX_WAIT):
+        now = time.monotonic()
+        last_progress = now if why and progressing() else last_progress
+        if why and (now >= last_progress + limit or now >= start + MAX_WAIT):
             return why
-        if why and why not in announced and clock > start + NOTIFY_AFTER:
+        if why and why not in announced and now > start + NOTIFY_AFTER:
             announced.add(why)
-            notify(f"waiting up to {since + limit - clock:.0f} s: {why}")
-        time.sleep(min(PAUSE + (clock - start) / 8, longest_pause))  # longer as time passes
+            notify(f"waiting up to {last_progress + limit - now:.0f} s: {why}")
+        time.sleep(min(PAUSE + (now - start) / 8, longest_pause))  # longer as time passes
 
 
 def refuse_any(objections: Iterable[str]) -> None:
+    """Raises RefusedError with the first objection, if there is one."""
     for why in objections:
         raise RefusedError(why)
 

@@ -1,4 +1,5 @@
-"""Repairs as data: steps, undo records and results. `executor.py` runs and undoes the steps."""
+"""Defines a repair and its steps as data. `executor.py` runs and undoes the steps. It also runs on the
+nodes, under Python 3.6."""
 
 from __future__ import annotations
 
@@ -146,9 +147,6 @@ def check_command(check: Argv, path: str) -> Command:
         before, placeholder, after = word.partition(FILE_ARG)
         words.append(sh("{}{}{}", before or [], path, after or []) if placeholder else word)
     return sh("{}", words)
-
-
-# A record holds the state before a step, to undo it and to detect later changes. `journal.py` stores it.
 
 
 class SavedFile(NamedTuple):

@@ -178,8 +178,6 @@ class UndoRun:
         if self._ask:
             # The cluster may have changed while the user was answering, so the prediction is repeated.
             refuse_any(predict().objections)
-        # The baseline records the health of the cluster. Afterwards it gives the losses (the ways in which
-        # the cluster is worse off) beyond the predicted ones, which the user has approved.
         baseline = self._operations.baseline(access, self._operator.tell_step)
         with self._operator.progress("undoing"):
             result = self._sessions[node].undo(item.identity)

@@ -60,7 +60,6 @@ def undo_items(
     ]
     for run in changes:
         state = "unfinished" if run.is_unfinished else run.state.value
-        # `doubt` says why the run must not be resumed or undone, if there is such a reason.
         notes, in_effect = run.doubt or run.why, run.state is not RunState.UNDONE
         items.append(UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect))
     return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])

@@ -139,15 +139,15 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
     if not transfers and (len(versions[0].nodes) < len(hosts) or _keys_differ(hosts)):
         return None
     running = [host for host in hosts if not _is_down(host)]
-    clustered = (host for host in running if len(_cmap(host).nodes) > 1)
+    clustered = (host for host in running if len(_running_map(host).nodes) > 1)
     main = max(
-        clustered, key=lambda host: (host.quorate, len(_cmap(host).member_ids)), default=None
+        clustered, key=lambda host: (host.quorate, len(_running_map(host).member_ids)), default=None
     )
-    joined_ids = _cmap(main).member_ids if main else frozenset()
+    joined_ids = _running_map(main).member_ids if main else frozenset()
     members = [
         host
         for host in running
-        if host is main or (len(joined_ids) > 1 and _cmap(host).member_ids == joined_ids)
+        if host is main or (len(joined_ids) > 1 and _running_map(host).member_ids == joined_ids)
     ]
     # A single node without quorum has nothing to lose, so it counts as `outside` and may be restarted.
     members = members if main and (main.quorate or members[1:]) else []
@@ -163,7 +163,7 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         {host.name: _needed_action(host, conf) for host in members},
         {host.name: _needed_action(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
-        frozenset(host.name for host in running if runs_sample(_cmap(host))),
+        frozenset(host.name for host in running if runs_sample(_running_map(host))),
     )
 
 
@@ -174,34 +174,39 @@ def _plan_activation(
     is left to the plan of its node, which can tell a mistake in the file from a change."""
     cluster = groups.cluster
 
-    def about(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
+    def problems_on(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
         return [item for item in problems if item.code in codes and {*item.on}.intersection(nodes)]
 
-    def asked(codes: tuple[str, ...], name: str) -> bool:
-        return name in copied or any(match.code in selected for match in about(codes, [name]))
+    def is_requested(codes: tuple[str, ...], name: str) -> bool:
+        return name in copied or any(match.code in selected for match in problems_on(codes, [name]))
 
     # A node that a firewall or its own file keeps out is not restarted: it would stop services in vain.
     blocked = {name for finding in problems if _separates(finding) for name in finding.on} - copied
     restart = tuple(
         name
         for name, needs in sorted(groups.outside.items())
-        if name not in blocked and asked(_OUTDATED_CODES, name)
+        if name not in blocked and is_requested(_OUTDATED_CODES, name)
         if name in copied
         or (needs or 0) >= Requires.ROLLING_RESTART
-        or about(_REJECTED_CODES, [name])
+        or problems_on(_REJECTED_CODES, [name])
     )
     incomplete = bool(groups.outside or groups.down)
     if groups.full_stop and (
-        copied or (incomplete and any(asked(_OUTDATED_CODES, member) for member in groups.members))
+        copied
+        or (incomplete and any(is_requested(_OUTDATED_CODES, member) for member in groups.members))
     ):
-        cures = about((*_OUTDATED_CODES, *_DOWN_CODES), cluster.nodes)
+        cures = problems_on((*_OUTDATED_CODES, *_DOWN_CODES), cluster.nodes)
         if not blocked:
-            yield _plan("restart the cluster on all nodes", cures, cluster, *restart_all(cluster))
+            yield _procedure(
+                "restart the cluster on all nodes", cures, cluster, *restart_all(cluster)
+            )
         return
     # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
     together = not groups.members and not blocked and (restart or not groups.outside)
     start = tuple(
-        name for name in groups.down if name in copied or (together and asked(_DOWN_CODES, name))
+        name
+        for name in groups.down
+        if name in copied or (together and is_requested(_DOWN_CODES, name))
     )
     if restart:
         nodes = tuple(sorted((*restart, *start) if together else restart))
@@ -209,12 +214,14 @@ def _plan_activation(
         title = f"restart the cluster on {listed(nodes)}"
         if groups.samples.issuperset(nodes):
             title += ", where corosync still runs with the package's sample file"
-        cures = about((*_OUTDATED_CODES, *_DOWN_CODES), nodes)
-        yield _plan(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
+        cures = problems_on((*_OUTDATED_CODES, *_DOWN_CODES), nodes)
+        yield _procedure(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
     if start and not (restart and together) and cluster.peers:
         place = "all nodes" if start == cluster.nodes else listed(start)
         begin = Require(Need.DOWN, start), Start(start, cluster.units)
-        yield _plan(f"start the cluster on {place}", about(_DOWN_CODES, start), cluster, *begin)
+        yield _procedure(
+            f"start the cluster on {place}", problems_on(_DOWN_CODES, start), cluster, *begin
+        )
 
 
 def _plan_members(groups: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
@@ -227,13 +234,15 @@ def _plan_members(groups: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
     restart = tuple(sorted(name for name, need in needs.items() if need > Requires.RELOAD))
     check = Require(Need.MEMBERS, cluster.nodes)
     if restart and not cluster.can_spare_a_node:
-        yield _plan("restart the cluster on all nodes", [], cluster, check, *restart_all(cluster))
+        yield _procedure(
+            "restart the cluster on all nodes", [], cluster, check, *restart_all(cluster)
+        )
         return
     if restart:
         title = f"restart the cluster on {listed(restart)}"
-        yield _plan(title, [], cluster, check, *restart_each(cluster, restart))
+        yield _procedure(title, [], cluster, check, *restart_each(cluster, restart))
     if Requires.RELOAD in needs.values():
-        yield _plan(
+        yield _procedure(
             "reload corosync.conf on all nodes", [], cluster, check, Reload(cluster.nodes[0])
         )
 
@@ -255,7 +264,7 @@ def _is_down(host: LiveHost) -> bool:
     return isinstance(stack, Stack) and stack.corosync is None
 
 
-def _cmap(host: LiveHost) -> RunningMap:
+def _running_map(host: LiveHost) -> RunningMap:
     running = host.facts.get(RunningMap)
     return running if isinstance(running, RunningMap) else RunningMap({})
 
@@ -275,7 +284,7 @@ def _plan_upgrade(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator
         if len(hosts) == len(cluster.nodes) and cluster.can_spare_a_node:
             restarts = (drain_restart(cluster, node) for node in cluster.nodes)
             title = "restart the cluster on one node after the other"
-            yield _plan(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
+            yield _procedure(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
 
 
 def _plan_watchdogs(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
@@ -287,7 +296,7 @@ def _plan_watchdogs(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterat
     files = {node: file.sbd for node, file in settings.items() if isinstance(file, SbdFile)}
     if isinstance(pacemaker, Pacemaker) and files.keys() == {*cluster.nodes}:
         title = "give all nodes the longest SBD_WATCHDOG_TIMEOUT"
-        yield _plan(title, cures, cluster, *align_timeouts(cluster, pacemaker, files))
+        yield _procedure(title, cures, cluster, *align_timeouts(cluster, pacemaker, files))
 
 
 def _plan_key_copy(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
@@ -304,7 +313,9 @@ def _plan_key_copy(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterato
             Require(Need.OUTSIDE, cluster.peers),
             WhileStopped(cluster.peers, cluster.units, (copy,)),
         )
-        yield _plan(f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions)
+        yield _procedure(
+            f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
+        )
 
 
 def _plan_netmasks(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
@@ -317,7 +328,9 @@ def _plan_netmasks(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterato
             local = _local_address(host, route.own)
             peer = next(filter(None, (_local_address(other, route.peer) for other in hosts)), None)
             if local and peer and _lacks_the_netmask(local, peer):
-                yield _netmask(cause, local, peer.length, ClusterContext.derived(host.facts))
+                yield _netmask_procedure(
+                    cause, local, peer.length, ClusterContext.derived(host.facts)
+                )
 
 
 def _lacks_the_netmask(local: HostAddress, peer: HostAddress) -> bool:
@@ -326,7 +339,7 @@ def _lacks_the_netmask(local: HostAddress, peer: HostAddress) -> bool:
     return peer.network.holds(local.literal)
 
 
-def _netmask(
+def _netmask_procedure(
     finding: Reported, local: HostAddress, length: int, cluster: ClusterContext
 ) -> Procedure:
     """Plans to add the address with the new netmask before deleting the old one, so it is never missing."""
@@ -334,7 +347,7 @@ def _netmask(
     def command(verb: str, bits: int) -> tuple[str, ...]:
         return "ip", "address", verb, f"{local.literal}/{bits}", "dev", local.interface
 
-    return _plan(
+    return _procedure(
         f"give {local.literal} on {cluster.local} the netmask /{length} until the next reboot",
         [finding],
         cluster,
@@ -348,7 +361,7 @@ def _local_address(host: LiveHost, address: str) -> HostAddress | None:
     return interfaces.find_address(parse(address)) if isinstance(interfaces, Interfaces) else None
 
 
-def _plan(
+def _procedure(
     title: str, cures: list[Reported], cluster: ClusterContext, *actions: Action
 ) -> Procedure:
     run = make_rollout(cluster, *actions)

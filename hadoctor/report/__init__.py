@@ -1,10 +1,13 @@
-"""Writes reports as text. Each renderer writes a Report to a stream, and none depends on a rule.
+"""Writes reports as text. Each renderer writes a Report to a stream.
 
-* `human`, `json`, `ci`, `monitoring` and `html` implement the choices of `--format`.
-* `diagnosis`, `board`, `cluster_board` and `causes` show a diagnosis; `repairs`, `jobs` and `job_result`
-  show its repairs.
+* Each choice of `--format` has a module of its name, such as `human`, `json_lines` or `sarif`.
+* `diagnosis` shows a diagnosis as a `board`, a `cluster_board` or for `pasted` text, with its `causes`,
+  `hints` and `next_step`. `screen` chooses the `detail` that fits.
+* `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.
 * `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
-* `entry`, `fold`, `gaps`, `summary`, `text` and `terminal` are shared by the renderers."""
+* `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
+  what was not checked.
+* `text`, `terminal`, `wrap` and `color` prepare lines for a terminal."""
 
 from __future__ import annotations
 

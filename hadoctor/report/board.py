@@ -24,7 +24,6 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.report.causes import (
     Detail,
     FoldedCause,
-    Lines,
     cause_in_one_line,
     cause_lines,
     fold_causes,
@@ -41,7 +40,7 @@ from hadoctor.report.fold import ShownFinding
 from hadoctor.report.gaps import format_reason, unchecked_sentences
 from hadoctor.report.summary import skipped_lines
 from hadoctor.report.terminal import wrapped
-from hadoctor.report.text import HANG, Piece, plural, printable, shortened
+from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
@@ -131,17 +130,19 @@ class BoardInfo(NamedTuple):
     """The info findings that the board names."""
 
 
-def document(report: Report, node_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
+def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
     """Yields the lines of the whole report. `columns` is its width, or 0 for no limit."""
-    node_info = node_info._replace(noted_findings=tuple(_notable_infos(report, node_info)))
-    causes = [with_remedy(node_info.plan, cause) for cause in fold_causes(report.causes)]
-    layers = list((_layer_table if verbose else _layer_summary)(report, causes, node_info, columns))
+    board_info = board_info._replace(noted_findings=tuple(_notable_infos(report, board_info)))
+    causes = [with_remedy(board_info.plan, cause) for cause in fold_causes(report.causes)]
+    layers = list(
+        (_layer_table if verbose else _layer_summary)(report, causes, board_info, columns)
+    )
 
     def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", printable(node_info.head))]
+        yield [HANG, ("path", printable(board_info.head))]
         yield from layers
         yield []
-        yield from body(report, causes, node_info, detail, columns)
+        yield from body(report, causes, board_info, detail, columns)
 
     return fit_screen(report, causes, render, columns, verbose=verbose)
 
@@ -207,19 +208,19 @@ def last_cause_lines(report: Report, causes: Sequence[FoldedCause], columns: int
 def body(
     report: Report,
     causes: Sequence[FoldedCause],
-    node_info: BoardInfo,
+    board_info: BoardInfo,
     detail: Detail,
     columns: int,
     background: Iterable[list[Piece]] = (),
 ) -> Lines:
     """Yields the lines below the status of the layers. `background` follows the findings."""
-    yield from _problems(causes, detail, columns)
+    yield from _problem_lines(causes, detail, columns)
     if detail.short:
-        node_info = node_info._replace(noted_findings=())
-    if node_info.noted_findings and not detail.verbose:
+        board_info = board_info._replace(noted_findings=())
+    if board_info.noted_findings and not detail.verbose:
         yield [("plain", "for information:")]
         yield from (
-            line for info in node_info.noted_findings for line in short_lines(ShownFinding(info))
+            line for info in board_info.noted_findings for line in short_lines(ShownFinding(info))
         )
         yield []
     yield from background
@@ -228,12 +229,12 @@ def body(
     yield from remaining_lines(report, detail.verbose, columns)
     if detail.cause_last:
         yield from last_cause_lines(report, causes, columns)
-    offer = node_info.next_step
-    if node_info.plan is not None and causes:
+    offer = board_info.next_step
+    if board_info.plan is not None and causes:
         from hadoctor.report.repairs import describe_repairs
 
-        offer = describe_repairs(node_info.plan, causes[0].findings)
-    yield from _closing_lines(report, node_info, causes, offer, detail.verbose)
+        offer = describe_repairs(board_info.plan, causes[0].findings)
+    yield from _closing_lines(report, board_info, causes, offer, detail.verbose)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -267,19 +268,18 @@ def status_line(signs: Mapping[str, Piece]) -> list[Piece]:
 
 
 def _layer_summary(
-    report: Report, causes: Sequence[FoldedCause], node_info: BoardInfo, columns: int
+    report: Report, causes: Sequence[FoldedCause], board_info: BoardInfo, columns: int
 ) -> Lines:
     """Yields one line with the layers that are not fine, or with all layers if there are no findings.
 
     If the node was not seen completely and no problem accounts for that, each layer that is not verified
     gets a line with the reason."""
-    # `report.unseen` has the parts of the cluster's state that could not be examined.
     explains_gaps = report.unseen and not count_urgent([cause.findings for cause in causes])
     signs, gaps = {}, []
     for name in LAYERS:
         if findings := _findings_of_layer(causes, name):
             signs[name] = BOARD_SIGNS[max(reported.severity for reported in findings)]
-        elif name in node_info.unused:
+        elif name in board_info.unused:
             continue
         elif why_broken(report, name):
             signs[name] = broken_sign(report)
@@ -297,11 +297,11 @@ def _layer_summary(
 def _unverified_layer(name: str, why: str, columns: int) -> list[Piece]:
     # The sign with its indentation, and the spaces around the name, take 5 columns.
     text = shortened(printable(why), (columns or COLUMNS) - LAYER_WIDTH - 5)
-    return [_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), ("dim", text)]
+    return [_indented_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), ("dim", text)]
 
 
 def _layer_table(
-    report: Report, causes: Sequence[FoldedCause], node_info: BoardInfo, columns: int
+    report: Report, causes: Sequence[FoldedCause], board_info: BoardInfo, columns: int
 ) -> Lines:
     """Yields the status line of each layer: its worst finding, why it is not verified, or that it is
     healthy."""
@@ -311,18 +311,21 @@ def _layer_table(
         worst = max((reported.severity for reported in findings), default=None)
         if worst is None and (breach := why_broken(report, name)):
             text = shortened(printable(breach), columns - LAYER_WIDTH - 5)
-            yield [_sign(broken_sign(report)), ("plain", f" {name:<{LAYER_WIDTH}} {text}")]
+            yield [_indented_sign(broken_sign(report)), ("plain", f" {name:<{LAYER_WIDTH}} {text}")]
             continue
         if worst is None:
             why = (
                 "not used on this node"
-                if name in node_info.unused
+                if name in board_info.unused
                 else why_unverified(report, name)
             )
             if why:
                 yield _unverified_layer(name, why, columns)
             else:
-                yield [_sign(BOARD_SIGNS[None]), *_healthy_layer(node_info, name, columns)]
+                yield [
+                    _indented_sign(BOARD_SIGNS[None]),
+                    *_healthy_layer(board_info, name, columns),
+                ]
             continue
         first, *others = [reported for reported in findings if reported.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
@@ -330,7 +333,7 @@ def _layer_table(
         room = columns - LAYER_WIDTH - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
-            _sign(BOARD_SIGNS[worst]),
+            _indented_sign(BOARD_SIGNS[worst]),
             ("plain", f" {name:<{LAYER_WIDTH}} "),
             ("code", first.code),
             ("plain", f" {message}"),
@@ -351,7 +354,7 @@ def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reporte
     ]
 
 
-def _notable_infos(report: Report, node_info: BoardInfo) -> Iterator[Reported]:
+def _notable_infos(report: Report, board_info: BoardInfo) -> Iterator[Reported]:
     """Yields at most one info finding for each healthy layer: the first whose rule has `noted` set, which
     marks a probable mistake."""
     done_layers = {
@@ -362,15 +365,15 @@ def _notable_infos(report: Report, node_info: BoardInfo) -> Iterator[Reported]:
         if (
             rule
             and rule.noted
-            and name not in (*done_layers, *node_info.unused)
+            and name not in (*done_layers, *board_info.unused)
             and not (why_unverified(report, name) or why_broken(report, name))
         ):
             done_layers.add(name)
             yield reported
 
 
-def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]:
-    for info in node_info.noted_findings:
+def _healthy_layer(board_info: BoardInfo, name: str, columns: int) -> list[Piece]:
+    for info in board_info.noted_findings:
         if layer_of(info) == name:
             text = printable(f"info {info.code} {info.finding.message}")
             return [
@@ -380,10 +383,10 @@ def _healthy_layer(node_info: BoardInfo, name: str, columns: int) -> list[Piece]
     return [("plain", f" {name}")]
 
 
-def why_broken(report: Report, name: str) -> str:
+def why_broken(report: Report, layer: str) -> str:
     """Returns how a layer fails its health check (`Report.health`), or an empty string."""
-    seen = report.health.of_layer(name) if report.health else None
-    return seen.text if seen and seen.status is Status.BROKEN else ""
+    observation = report.health.of_layer(layer) if report.health else None
+    return observation.text if observation and observation.status is Status.BROKEN else ""
 
 
 def broken_sign(report: Report) -> Piece:
@@ -393,17 +396,17 @@ def broken_sign(report: Report) -> Piece:
     return AFFECTED if has_cause else BOARD_SIGNS[Severity.WARNING]
 
 
-def why_unverified(report: Report, name: str) -> str:
+def why_unverified(report: Report, layer: str) -> str:
     """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
     enough: the live state must be known too."""
-    skips = [skip for skip in report.skipped if layer_of_code(skip.code) == name]
-    checked = any(layer_of_code(code) == name for code in report.checked)
-    seen = report.health.of_layer(name) if report.health else None
-    if seen and seen.status is Status.OFF:
-        return seen.text
+    skips = [skip for skip in report.skipped if layer_of_code(skip.code) == layer]
+    checked = any(layer_of_code(code) == layer for code in report.checked)
+    observation = report.health.of_layer(layer) if report.health else None
+    if observation and observation.status is Status.OFF:
+        return observation.text
     unseen = ""
-    if seen and seen.status is Status.NOT_SEEN:
-        unseen = format_reason(seen.gap) if seen.gap else seen.text
+    if observation and observation.status is Status.NOT_SEEN:
+        unseen = format_reason(observation.gap) if observation.gap else observation.text
     if not checked:
         return (
             f"not checked: {unseen or next((skip.why for skip in skips), 'no rule was selected')}"
@@ -417,7 +420,7 @@ def why_unverified(report: Report, name: str) -> str:
             return f"not certain: {skip.why}"
     runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
     if runtime_skip and not any(
-        layer_of_code(code) == name and (code.startswith(RUNTIME_PREFIX) or _is_decisive(code))
+        layer_of_code(code) == layer and (code.startswith(RUNTIME_PREFIX) or _is_decisive(code))
         for code in report.checked
     ):
         return f"configuration checked, live state unavailable: {runtime_skip.why}"
@@ -429,11 +432,11 @@ def _is_decisive(code: str) -> bool:
     return rule is not None and rule.within(DECISIVE_RULES)
 
 
-def _sign(sign: tuple[str, str]) -> Piece:
+def _indented_sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problems(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
+def _problem_lines(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
     """Yields the current problems, then the other findings by section, then those that are only counted.
 
     Without -v, a finding in a section is shown in full only if it is an error and there is no current
@@ -462,7 +465,7 @@ def _problems(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Li
 
 def _closing_lines(
     report: Report,
-    node_info: BoardInfo,
+    board_info: BoardInfo,
     causes: Sequence[FoldedCause],
     repair_offer: str,
     verbose: bool,
@@ -472,14 +475,14 @@ def _closing_lines(
     `repair_offer` is the phrase from `describe_repairs`."""
     severity_counts = Counter(reported.severity for cause in causes for reported in cause.findings)
     errors, warnings = severity_counts[Severity.ERROR], severity_counts[Severity.WARNING]
-    infos = report.count(Severity.INFO) - len(node_info.noted_findings)
+    infos = report.count(Severity.INFO) - len(board_info.noted_findings)
     more = [f"hadoctor rule {causes[0].shown.reported.code}"] if errors or warnings else []
     hidden = ["details"] if errors or warnings else []
     hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
-    if node_info.is_local_only and not node_info.selected and not report.unseen and not errors:
+    if board_info.is_local_only and not board_info.selected and not report.unseen and not errors:
         more.append("--all (the nodes were not compared)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
@@ -502,9 +505,9 @@ def _closing_lines(
         return
     if report.account.lost:
         yield [("warning", "no findings yet, but a node was lost a moment ago")]
-    elif report.broken or report.unreadable or node_info.incomplete:
+    elif report.broken or report.unreadable or board_info.incomplete:
         yield [("warning", "no problems found, but not everything could be checked")]
-    elif node_info.selected:
+    elif board_info.selected:
         yield [("good", "the selected rules found no problems")]
     elif not unseen and report.health and report.health.problems:
         first = report.health.problems[0]
@@ -515,7 +518,7 @@ def _closing_lines(
         )
         yield [HANG, ("warning", printable(f"no findings, but {doubt}: {first.text}"))]
     elif not unseen:
-        yield [HANG, ("good", f"healthy{f': {node_info.state}' if node_info.state else ''}")]
+        yield [HANG, ("good", f"healthy{f': {board_info.state}' if board_info.state else ''}")]
     elif any(entry.part is not ClusterPart.CONFIGURATION for entry in report.unseen):
         yield [("warning", "no problems found, but the cluster was not seen completely")]
     for sentence in unseen:

@@ -1,5 +1,4 @@
-"""Shows the causes of a diagnosis: each with its evidence, its consequences, the hints at what is behind it,
-and the next step. `Detail` says how much of that is shown."""
+"""Shows the causes of a diagnosis, each with its evidence and its consequences."""
 
 from __future__ import annotations
 
@@ -28,7 +27,7 @@ from hadoctor.report.entry import (
     with_reason_once,
 )
 from hadoctor.report.fold import ShownFinding, covers, fold
-from hadoctor.report.text import HANG, Piece, plural, printable
+from hadoctor.report.text import HANG, Lines, Piece, plural, printable
 from hadoctor.source import decode_for_display
 from hadoctor.thing import ThingKind
 from hadoctor.util.secrets import mask_named_secrets
@@ -38,8 +37,6 @@ if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan
     from hadoctor.repair.procedure import Procedure
     from hadoctor.repair.step import Repair
-
-Lines = Iterator[list[Piece]]
 
 
 class Detail(NamedTuple):
@@ -272,12 +269,14 @@ def _consequences(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
 def _without_reason_of(cause: FoldedCause, consequence: Reported) -> Reported:
     """Returns the consequence without the end of its reason, if that is the reason of the cause. The
     scheduler's reasons lead from a resource through those that it needs to the obstacle."""
-    finding, said = consequence.finding, cause.shown.reported.finding.why
+    finding, cause_reason = consequence.finding, cause.shown.reported.finding.why
     data = finding.data
-    if not (isinstance(data, KeptFromRunning) and said and finding.why.endswith(said)):
+    if not (
+        isinstance(data, KeptFromRunning) and cause_reason and finding.why.endswith(cause_reason)
+    ):
         return consequence
-    why, message = finding.why.removesuffix(said).rstrip("; "), finding.message
-    if why and data.summary and data.summary in said and message.endswith(data.summary):
+    why, message = finding.why.removesuffix(cause_reason).rstrip("; "), finding.message
+    if why and data.summary and data.summary in cause_reason and message.endswith(data.summary):
         message, data = message.removesuffix(data.summary) + why, data._replace(summary=why)
     return consequence._replace(finding=finding._replace(message=message, why=why, data=data))
 
@@ -286,8 +285,6 @@ def _impact_key(reported: Reported) -> tuple[int, bool]:
     """Returns a sort key that puts errors first, and among them those about resources."""
     return -reported.severity, layer_of(reported) != "resources"
 
-
-# Hints below a cause: what changed before the problem, and what differs between the nodes.
 
 HINT_TITLES = {
     HintKind.CHANGE: "what changed:",
@@ -358,10 +355,10 @@ def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lin
             if detail.bare and hint.details:
                 more = " (more with -v)"
             yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
-            yield from _details(() if detail.bare else hint.details, max_lines)
+            yield from _detail_lines(() if detail.bare else hint.details, max_lines)
 
 
-def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:
+def _detail_lines(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:
     margin = ("plain", " " * 8)
     # A single line over the limit is shown, as the note "+1 lines" would take the same room.
     visible = details if limit is None or len(details) <= limit + 1 else details[:limit]
@@ -369,8 +366,6 @@ def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]
     if omitted := len(details) - len(visible):
         yield [margin, ("dim", f"(+{omitted} lines with -v)")]
 
-
-# The next step for a finding that has none of its own.
 
 FIX_COMMAND = "hadoctor diagnose --fix"
 
@@ -387,7 +382,6 @@ def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
         f"{remedy.title}: {FIX_COMMAND}" for remedy in offered if cures_any(remedy, (reported,))
     )
     general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
-    # A guided fix is advice without edits.
     step = guided(next(planned, general))
     return reported._replace(finding=reported.finding._replace(fix=step))
 

@@ -1,4 +1,4 @@
-"""The formats for compilers and CI systems: brief, GitHub, GitLab, JUnit and SARIF."""
+"""`--format sarif` writes SARIF 2.1.0, for code scanning services and editors."""
 
 from __future__ import annotations
 
@@ -28,12 +28,8 @@ from hadoctor.source import Span
 if TYPE_CHECKING:
     from hadoctor.finding import Reported
 
-# One line per finding, in the format of compilers: `file:line:column: severity CODE message`.
-
 
 def render_brief(report: Report, stream: TextIO) -> None:
-    # A gap is an input or a rule that could not be checked. Uncounted findings are those that do not affect
-    # the exit code, as they are in documents or scripts that a search of a folder found.
     for gap in gaps(report):
         stream.write(f"{printable(gap.path)}:1:1: error {printable(gap.text)}\n")
     for reported in (*report.findings, *uncounted_as_infos(report)):
@@ -44,8 +40,6 @@ def render_brief(report: Report, stream: TextIO) -> None:
             f" {reported.code} {printable(reported.finding.message)}\n"
         )
 
-
-# Annotations for GitHub Actions: one workflow command per finding.
 
 GITHUB_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "notice"}
 
@@ -79,8 +73,6 @@ def _escape_property(text: str) -> str:
     return _escape_message(text).replace(":", "%3A").replace(",", "%2C")
 
 
-# A code quality report for GitLab, which shows new findings in merge requests.
-
 GITLAB_LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity.INFO: "info"}
 
 
@@ -93,9 +85,8 @@ class _Issue(NamedTuple):
     level: str
     path: str
     line: int = 1
-    mark: str = ""
-    """The finding's `fingerprint`, which identifies it across runs. Empty for a check that was not
-    possible."""
+    fingerprint: str = ""
+    """Identifies the finding across runs. Empty for a check that was not possible."""
 
 
 def render_gitlab(report: Report, stream: TextIO) -> None:
@@ -105,7 +96,7 @@ def render_gitlab(report: Report, stream: TextIO) -> None:
     for issue in _issues(report):
         path = os.path.relpath(issue.path or os.curdir, root)
         # GitLab shows only one issue per fingerprint, so issues with the same key are numbered.
-        key = (path, issue.check, issue.mark)
+        key = (path, issue.check, issue.fingerprint)
         seen[key] += 1
         issues.append(
             {
@@ -125,14 +116,10 @@ def _issues(report: Report) -> Iterator[_Issue]:
         yield _Issue(gap.check, gap.text, "critical", gap.path)
     for reported in (*report.findings, *uncounted_as_infos(report)):
         at = reported.finding.at
-        # `blocks` is set if the program rejects the file or does not start with it.
         level = "blocker" if reported.finding.blocks else GITLAB_LEVELS[reported.severity]
         yield _Issue(
             reported.code, str(reported), level, at.source.name, at.line, fingerprint(reported)
         )
-
-
-# JUnit XML for CI systems: each file is a test suite, each finding a failed test.
 
 
 class _TestCase(NamedTuple):
@@ -180,7 +167,6 @@ def _cases(report: Report) -> Iterator[_TestCase]:
             yield _TestCase(path, name, "failure", reported.finding.message, reported)
         else:
             yield _TestCase(path, name, "skipped", uncounted_message(reported))
-    # These parts of a node's state could not be examined.
     for part in report.unseen:
         yield _TestCase(
             part.node, part.part.value, "skipped", "; ".join(unchecked_sentences([part]))
@@ -205,8 +191,6 @@ def _element(case: _TestCase) -> str:
 def _attribute(value: object) -> str:
     return quoteattr(printable(str(value)))
 
-
-# SARIF 2.1.0, for code scanning services and editors.
 
 SARIF_SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
 SARIF_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "note"}

@@ -35,12 +35,12 @@ from hadoctor.report.board import (
     why_broken,
     why_unverified,
 )
-from hadoctor.report.causes import Detail, Lines, fold_causes, with_remedy
+from hadoctor.report.causes import Detail, fold_causes, with_remedy
 from hadoctor.report.fold import fold
 from hadoctor.report.gaps import unchecked_sentences
 from hadoctor.report.history.words import to_datetime
 from hadoctor.report.summary import describe_targets
-from hadoctor.report.text import HANG, Piece, plural, printable, width
+from hadoctor.report.text import HANG, Lines, Piece, plural, printable, width
 from hadoctor.rule import LAYERS
 from hadoctor.thing import node
 
@@ -77,7 +77,6 @@ def document(
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
     gaps = [*_unchecked_lines(diagnosis, names), *_unreachable_lines(diagnosis)]
     when = f"checked in {snapshots.seconds:.1f} s"
-    # `origins` describes the support bundles that the facts come from. Live nodes have none.
     if snapshots.origins:
         when = describe_collection_time(diagnosis)
         gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
@@ -86,7 +85,7 @@ def document(
     # The body leaves out the nodes that could not be checked and their unknown state: `gaps` has the lines
     # about those.
     shown = report._replace(
-        findings=tuple(_with_nodes(reported, names) for reported in report.findings),
+        findings=tuple(finding_with_nodes(reported, names) for reported in report.findings),
         causes=tuple(with_nodes(cause, names, repeats=True) for cause in report.causes),
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
@@ -151,7 +150,7 @@ def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
     """Returns the cause with messages that name the nodes concerned. `names` lists all nodes. Unless
     `repeats` is set, a consequence that several nodes have is listed once."""
     follows = cause.consequences if repeats else _without_repeats(cause.consequences)
-    first, *others = (_with_nodes(reported, names) for reported in (cause.finding, *follows))
+    first, *others = (finding_with_nodes(reported, names) for reported in (cause.finding, *follows))
     return cause._replace(finding=first, consequences=tuple(others))
 
 
@@ -199,7 +198,7 @@ def _layer_summary(names: Sequence[str], rows: Mapping[str, Sequence[Piece]]) ->
             if layer not in unchecked and (sign != fine or not has_findings)
         }
         if shown:
-            label = printable(_format_nodes(subset, names)) if len(nodes) > 1 else ""
+            label = printable(describe_nodes(subset, names)) if len(nodes) > 1 else ""
             lines[label] = status_line(shown)
             if UNREACHABLE in column:
                 lines[label] += [("plain", "  "), UNREACHABLE, ("plain", " unreachable")]
@@ -237,20 +236,20 @@ def _report_for_node(report: Report, member: Member) -> Report:
     )
 
 
-def _sign(report: Report, name: str, layer_name: str) -> Piece:
-    """Returns the sign for the node `name` in a layer."""
+def _sign(report: Report, node_name: str, layer_name: str) -> Piece:
+    """Returns the sign for the node `node_name` in a layer."""
     findings = [
         reported
         for reported in report.findings
         if layer_of(reported) == layer_name and reported.severity > Severity.INFO
     ]
-    if worst := _worst_sign(report, name, layer_name):
+    if worst := _worst_sign(report, node_name, layer_name):
         return worst
-    # `on` names the nodes that have the defect, and `affects` those that its consequences reach.
     # The node has no cause in this layer, but may have a consequence. A finding that only affects it counts
     # if it is about the running cluster (the codes RUN...).
     if any(
-        name in reported.on or (name in reported.affects and reported.code.startswith("RUN"))
+        node_name in reported.on
+        or (node_name in reported.affects and reported.code.startswith("RUN"))
         for reported in findings
     ):
         return AFFECTED
@@ -259,13 +258,13 @@ def _sign(report: Report, name: str, layer_name: str) -> Piece:
     return UNKNOWN_SIGN if why_unverified(report, layer_name) else BOARD_SIGNS[None]
 
 
-def _worst_sign(report: Report, name: str, layer_name: str) -> Piece | None:
+def _worst_sign(report: Report, node_name: str, layer_name: str) -> Piece | None:
     """Returns the sign for the worst cause on a node in a layer, or None if there is no cause. A cause is as
     bad as its consequences in that layer."""
     severities = (
         reported.severity
         for cause in report.causes
-        if name in cause.finding.on and layer_of(cause.finding) == layer_name
+        if node_name in cause.finding.on and layer_of(cause.finding) == layer_name
         for reported in cause.findings
         if layer_of(reported) == layer_name
     )
@@ -290,12 +289,12 @@ def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
             yield from (first, *others)
 
 
-def _with_nodes(reported: Reported, names: Sequence[str]) -> Reported:
+def finding_with_nodes(reported: Reported, names: Sequence[str]) -> Reported:
     """Returns the finding with its nodes named in the message, unless it is about exactly these nodes."""
     if set(reported.finding.about).issuperset(map(node, reported.on)):
         return reported
     return _with_message(
-        reported, f"on {_format_nodes(reported.on, names)}: {reported.finding.message}"
+        reported, f"on {describe_nodes(reported.on, names)}: {reported.finding.message}"
     )
 
 
@@ -303,7 +302,7 @@ def _with_message(reported: Reported, message: str) -> Reported:
     return reported._replace(finding=reported.finding._replace(message=message))
 
 
-def _format_nodes(subset: Sequence[str], names: Sequence[str]) -> str:
+def describe_nodes(subset: Sequence[str], names: Sequence[str]) -> str:
     """Returns the nodes of `subset` in words. If they are all or most of `names`, the text says so instead
     of listing them."""
     others = [name for name in names if name not in subset]
@@ -320,7 +319,7 @@ def _unchecked_lines(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
         for sentence in unchecked_sentences(_report_for_node(diagnosis.report, member).unseen):
             nodes.setdefault(sentence, []).append(member.name)
     for sentence, subset in nodes.items():
-        yield [HANG, ("warning", f"{printable(_format_nodes(subset, names))}: {sentence}")]
+        yield [HANG, ("warning", f"{printable(describe_nodes(subset, names))}: {sentence}")]
 
 
 def _unreachable_lines(diagnosis: Diagnosis) -> Lines:
@@ -333,8 +332,6 @@ def _unreachable_lines(diagnosis: Diagnosis) -> Lines:
             yield [("gutter", "  = "), ("plain", "fix: "), HANG, ("plain", printable(hint))]
 
 
-# A table of status signs with a column for each node. It fits the terminal even with long names.
-
 MARGIN = LAYER_WIDTH + 2
 """The number of columns to the left of the signs, for the indented name of a layer."""
 
@@ -343,13 +340,13 @@ def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int
     """Yields the table. `rows` has the signs of each layer, in the order of `names`. Nodes that do not fit
     in the width continue in another block below."""
     room = columns - MARGIN
-    heads, legend = _column_headings([printable(name) for name in names], room)
-    widest = max(map(width, heads))
-    cell = widest + (2 if (widest + 2) * len(heads) <= room else 1)
+    headings, legend = _column_headings([printable(name) for name in names], room)
+    widest = max(map(width, headings))
+    cell = widest + (2 if (widest + 2) * len(headings) <= room else 1)
     nodes_per_block = max(1, room // cell)
-    for start in range(0, len(heads), nodes_per_block):
+    for start in range(0, len(headings), nodes_per_block):
         line = "".join(
-            head + " " * (cell - width(head)) for head in heads[start : start + nodes_per_block]
+            head + " " * (cell - width(head)) for head in headings[start : start + nodes_per_block]
         )
         yield [("plain", " " * (MARGIN + 1)), ("path", line.rstrip())]
         for title, signs in rows.items():
@@ -372,14 +369,11 @@ def _column_headings(names: list[str], room: int) -> tuple[list[str], str]:
     tails = [name.removeprefix(prefix) for name in names]
     suffix = _common_prefix([tail[::-1] for tail in tails])[::-1]
     short = [tail.removesuffix(suffix) for tail in tails]
-    for heads, legend in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
-        if all(heads) and (max(map(width, heads)) + 1) * len(heads) <= room:
-            return heads, legend
+    for headings, legend in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
+        if all(headings) and (max(map(width, headings)) + 1) * len(headings) <= room:
+            return headings, legend
     numbered = {str(number): name for number, name in enumerate(names, 1)}
     return list(numbered), "nodes: " + ", ".join(f"{n}={name}" for n, name in numbered.items())
-
-
-# The state of a cluster in a few words, for a node where nothing is wrong.
 
 
 def describe_state(facts: Facts) -> str:
@@ -410,8 +404,6 @@ def unused_layers(facts: Facts) -> tuple[str, ...]:
         return "quorum", "pacemaker", "resources", "fencing"
     return () if uses_pacemaker(facts) else ("pacemaker", "resources", "fencing")
 
-
-# Additions for support bundles: where the facts come from, and the incident in their logs.
 
 FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
 """The symptoms that a firewall can cause."""

@@ -1,5 +1,4 @@
-"""Writes a diagnosis to the terminal: of one node, of a cluster, or of pasted text. Also writes the result
-of `diagnose --compare`."""
+"""Writes a diagnosis to the terminal, in the layout for one node, a cluster, or pasted text."""
 
 from __future__ import annotations
 
@@ -15,7 +14,6 @@ from hadoctor.report.board import fit_screen, last_cause_lines, remaining_lines
 from hadoctor.report.causes import (
     Detail,
     FoldedCause,
-    Lines,
     fold_causes,
     full_cause_lines,
     select_causes,
@@ -25,7 +23,7 @@ from hadoctor.report.entry import full_entry_lines, short_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
-from hadoctor.report.text import HANG, Piece, plural, printable
+from hadoctor.report.text import HANG, Lines, Piece, plural, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
@@ -58,7 +56,7 @@ def render_diagnosis(
     elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
-        node_info = board.BoardInfo(
+        board_info = board.BoardInfo(
             head,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
@@ -66,7 +64,7 @@ def render_diagnosis(
             plan,
             is_local_only=True,
         )
-        lines = board.document(report, node_info, verbose, columns)
+        lines = board.document(report, board_info, verbose, columns)
     else:
         from hadoctor.report.cluster_board import document
 
@@ -75,8 +73,6 @@ def render_diagnosis(
         )
     write_terminal(lines, stream, color=color, pipe_width=page_width())
 
-
-# The diagnosis of pasted text: the recognised input, the cause, and the output that is still needed.
 
 LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
 ONLY_PAST_INCIDENT = "the logs show an incident; the rules found no other problem"
@@ -191,8 +187,6 @@ def _pasted_conclusion(
         yield [("good", "the selected rules found no problems" if selected else LOOKS_NORMAL)]
 
 
-# The result of `diagnose --compare`, for the terminal and as JSON.
-
 MAX_DIFFERENCES = 15
 """The maximum number of differences shown for each node and kind without -v."""
 
@@ -232,7 +226,7 @@ def _comparison_heading(comparison: Comparison) -> str:
         if comparison.differences
         else "no differences"
     )
-    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _saved_at(comparison)) else ""
+    when = f" (saved {saved_at:%Y-%m-%d %H:%M} UTC)" if (saved_at := _saved_at(comparison)) else ""
     return f"{comparison.node} compared with {comparison.path}{when}: {count}"
 
 
@@ -258,8 +252,8 @@ def comparison_objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]
         {
             "node": comparison.node,
             "path": comparison.path or None,
-            "saved": taken.isoformat(timespec="seconds")
-            if (taken := _saved_at(comparison))
+            "saved": saved_at.isoformat(timespec="seconds")
+            if (saved_at := _saved_at(comparison))
             else None,
             "differences": [difference._asdict() for difference in comparison.differences],
             "not_compared": list(comparison.not_compared),

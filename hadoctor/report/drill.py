@@ -5,17 +5,15 @@ address or port, a `Gap` holds the longest time without a reply (`Silence`) in b
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage import Gap, ProbedAddress, Silence
     from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview
     from hadoctor.scheduler.moves import DownResource, Move
-
-Lines = Iterator[list[Piece]]
 
 
 def preview_lines(

@@ -1,5 +1,4 @@
-"""Formats findings for the terminal: in full (location, code frame, reason and fix), in a line or two, or
-as a compact list."""
+"""Formats findings in full for the terminal: with location, code frame, reason and fix."""
 
 from __future__ import annotations
 
@@ -61,13 +60,13 @@ def full_entry_lines(
     margin = " " * gutter(marks)
     for number, entry in enumerate(findings):
         finding = entry.reported.finding
-        fixed = corrected_line(finding.fix) if finding.fix and len(findings) == 1 else ""
-        yield _head(entry.reported, fixable)
+        corrected = corrected_line(finding.fix) if finding.fix and len(findings) == 1 else ""
+        yield _heading(entry.reported, fixable)
         if number == 0 and marks:
-            yield from frame(marks, columns, fixed)
+            yield from frame(marks, columns, corrected)
         title = (
             ""
-            if finding.fix is None or _shows_title(fixed, finding.fix.title)
+            if finding.fix is None or _shows_title(corrected, finding.fix.title)
             else finding.fix.title
         )
         for word, text in (
@@ -166,7 +165,7 @@ def marks_of(reported: Reported) -> Iterator[FrameMark]:
             yield FrameMark(first, f"{text} (also {lines})".strip(), False)
 
 
-def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
+def _heading(reported: Reported, fixable: Container[str]) -> list[Piece]:
     finding = reported.finding
     place = printable(finding.at.source.name)
     if has_lines(finding.at):
@@ -234,9 +233,6 @@ def _shows_title(line: str, title: str) -> bool:
     is short and its last word, the new value in `change to 5000`, is in the line."""
     words = title.split()
     return bool(line) and len(words) <= MAX_TITLE_WORDS and words[-1] in line.replace('"', "")
-
-
-# The short forms of a finding, for a diagnosis that has to fit on one screen.
 
 
 def group_by_defect(findings: Sequence[Reported]) -> list[list[int]]:
@@ -371,8 +367,6 @@ def repeated_lines(reported: Reported, columns: int) -> Iterator[list[Piece]]:
         yield labelled("fix", finding.fix.title)
 
 
-# The compact list: one aligned line for each finding, grouped by file.
-
 MIN_SHARED_ROW = 3
 """The number of findings of one rule in one file from which they share a row."""
 LONG_LIST = 20
@@ -389,13 +383,13 @@ class ListRow(NamedTuple):
     def finding(self) -> Finding:
         return self.first.reported.finding
 
-    def render(self, gutter: int, room: int) -> list[Piece]:
-        """Returns the row. `gutter` is the width of the line number, and `room` that of the message (0 for
-        no limit)."""
+    def render(self, gutter: int, max_width: int) -> list[Piece]:
+        """Returns the row. `gutter` is the width of the line number, and `max_width` that of the message
+        (0 for no limit)."""
         reported = self.first.reported
-        message, more = printable(self.finding.message), self._more(bool(room))
-        if room:
-            message = shortened(message, room - len(more))
+        message, more = printable(self.finding.message), self._more(bool(max_width))
+        if max_width:
+            message = shortened(message, max_width - len(more))
         word = "blocks" if is_blocking(reported) else reported.severity.word
         return [
             ("gutter", f"  {self.finding.at.line:>{gutter}}  "),

@@ -149,13 +149,13 @@ def covers(cover: Reported, other: Reported) -> bool:
 def _parents(findings: Sequence[Reported]) -> dict[int, int]:
     """Returns a map from the index of each covered finding to the index of the finding that covers it."""
     parents: dict[int, int] = {}
-    candidates: dict[Selector, _Candidates] = {}
+    candidates: dict[Selector, _CandidateIndex] = {}
     for number, cover in enumerate(findings):
         rule = rule_of(cover.code)
         if rule is None or not rule.covers:
             continue
         if rule.covers not in candidates:
-            candidates[rule.covers] = _Candidates(findings, rule.covers)
+            candidates[rule.covers] = _CandidateIndex(findings, rule.covers)
         for covered_index in dict.fromkeys(candidates[rule.covers].of(cover)):
             if (
                 covered_index not in parents
@@ -178,7 +178,7 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
     return parents
 
 
-class _Candidates:
+class _CandidateIndex:
     """An index of the findings that a rule covers, by file and topic, as a file can have thousands."""
 
     def __init__(self, findings: Sequence[Reported], covered: Selector) -> None:
@@ -270,7 +270,7 @@ def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
     text = first.finding.at.source.text
     # The file counts as written for corosync 2 if it has several settings that corosync 3 dropped, and
     # nothing that only corosync 3 knows.
-    old = (
+    is_for_corosync_2 = (
         program == "corosync"
         and sum(release(setting.since) >= (3,) for setting in settings) > 1
         and not any(word in text for word in COROSYNC_3_WORDS)
@@ -285,7 +285,9 @@ def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
     )
     severity = max(reported.severity for reported in findings)
     covered = (*findings[1:], *(other for entry in group for other in entry.covered))
-    return ShownFinding(first._replace(severity=severity, finding=finding), covered, old)
+    return ShownFinding(
+        first._replace(severity=severity, finding=finding), covered, is_for_corosync_2
+    )
 
 
 def _merge_fixes(findings: Iterable[Reported]) -> Fix | None:
@@ -304,9 +306,6 @@ def _merge_fixes(findings: Iterable[Reported]) -> Fix | None:
         Applicability.SAFE if safe else Applicability.UNSAFE,
     )
 
-
-# Files written for corosync 2 or Pacemaker 1. The objections of newer releases are valid, but would hide
-# the other findings of a folder. Machine-readable formats keep them all.
 
 _MAX_PATHS = 3
 

@@ -1,5 +1,5 @@
-"""Describes what a run did not check, and the findings that do not affect its exit code. Every format shows
-this, so that a missing check never looks like a passed one."""
+"""Describes what a run did not check. Every format shows this, so that a missing check never looks like
+a passed one."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.finding import Reported
 
-# Inputs and rules that could not be checked.
 
 NOT_CHECKED = "not-checked"
 
@@ -46,10 +45,6 @@ def truncated_rule_gaps(report: Report) -> Iterator[CheckGap]:
     """Yields a gap for each rule that was stopped because it had too many findings to list."""
     for skip in report.cut_off:
         yield CheckGap(skip.input, skip.code, f"{skip.code} was {skip.why}")
-
-
-# Messages about the parts of a node's state that could not be examined (`Unseen`). A node with any such part
-# is not called healthy.
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
@@ -81,10 +76,6 @@ def unchecked_by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
 
 def format_reason(why: Unknown) -> str:
     return printable(describe_reason(why))
-
-
-# "Uncounted" findings are shown, but do not affect the exit code. They are in files such as documents and
-# scripts that a search of a folder found; `--count` makes them count.
 
 
 def uncounted_message(reported: Reported) -> str:
@@ -121,8 +112,6 @@ def uncounted_total(report: Report) -> str:
     return f"{plural(number, 'finding')} not counted" if number else ""
 
 
-# The files of a folder that look like configurations and were not read, a line for each reason.
-
 MAX_UNREAD_NAMES = 3
 """The maximum number of file names in a line, as a folder can have hundreds of old CIBs."""
 
@@ -136,8 +125,6 @@ def unread_lines(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
         names = ", ".join(paths[:MAX_UNREAD_NAMES] if more > 0 else paths)
         yield f"not read: {names}{f' and {more} more' if more > 0 else ''}: {printable(why)}"
 
-
-# Findings that a baseline hides, and those of its findings that no longer occur.
 
 MAX_GONE_FINDINGS = 5
 

@@ -79,8 +79,6 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         _current_causes(report, options) if report.causes and not options.full else ([], None)
     )
     findings = report.findings if remaining is None else remaining
-    # "Uncounted" findings do not affect the exit code. They are in files such as documents and scripts that a
-    # search of a folder found (`report.searched`).
     uncounted, older_release_line = report.uncounted_findings, ""
     if report.searched and not infos:
         from hadoctor.report.fold import mark_upgrades, omit_upgrade_findings
@@ -153,13 +151,15 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     if not has_chosen_release and any(entry.is_for_corosync_2 for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    in_list = counted_in_full < len(counted_entries) or uncounted_in_full < len(merged_uncounted)
+    has_compact_list = counted_in_full < len(counted_entries) or uncounted_in_full < len(
+        merged_uncounted
+    )
     yield from summary(
         report,
         current_entries + shown,
         hidden,
         visible_uncounted,
-        listed=in_list,
+        listed=has_compact_list,
         omits_upgrade_findings=bool(older_release_line),
         verbose=options.verbose,
     )
@@ -210,8 +210,6 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
     old_files: dict[ReleaseNames, dict[str, None]] = {}
     for entry in shown:
         at = entry.reported.finding.at
-        # `upgrade` marks a finding that only applies to a newer release than the file is for. `blocks` means
-        # that the program rejects the file, and `guessed` that this rests on an assumption about the file.
         if entry.reported.upgrade:
             from hadoctor.report.fold import release_names
 
@@ -291,8 +289,6 @@ def _full_entries(
         yield from full_entry_lines(entries, columns, fixable)
         yield []
 
-
-# The verdict: whether the cluster survives the loss of each node, and why not.
 
 MAX_NAMES = 8
 """The maximum number of moves, and of resources with the same reason, shown without -v."""
@@ -386,8 +382,6 @@ def _format_names(names: list[str], limit: int) -> str:
     shown = ", ".join(names[:limit])
     return f"{shown} and {len(names) - limit} more" if names[limit:] else shown
 
-
-# Whether the cluster is ready for an upgrade.
 
 _UPGRADE_HEADINGS = {
     True: "can be changed before the upgrade:",

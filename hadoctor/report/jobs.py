@@ -1,4 +1,4 @@
-"""Shows the plan of `diagnose --fix-cluster`, and the plan for files that differ between nodes."""
+"""Shows the plan of `diagnose --fix-cluster`, and the plans that are left for single nodes."""
 
 from __future__ import annotations
 
@@ -21,10 +21,7 @@ from hadoctor.repair.rollout.actions import Install, PeerCopy, Rollout, flatten
 from hadoctor.repair.step import Repair
 from hadoctor.repair.wanted import ManualStep
 from hadoctor.report import repairs
-from hadoctor.report.repairs import Lines
-from hadoctor.report.text import HANG, Piece, difference, plural, printable
-
-# The plan of `diagnose --fix-cluster`.
+from hadoctor.report.text import HANG, Lines, Piece, difference, indented_line, plural, printable
 
 
 def choice_lines(planned: RepairPlan) -> Lines:
@@ -41,8 +38,8 @@ def choice_lines(planned: RepairPlan) -> Lines:
     }
     for proposal in planned.proposals:
         installed = any(path.endswith(proposal.file) for path in paths)
-        # `choice` is a `Winner` if hadoctor has chosen a version. If it has not, a rollout may still copy
-        # one for a reason of its own, and then "hadoctor does not choose" must not be shown.
+        # If no version was chosen, a rollout may still copy one for a reason of its own, and then "hadoctor
+        # does not choose" must not be shown.
         if proposal.code not in settled and (isinstance(proposal.choice, Winner) or not installed):
             yield from distribution_document(proposal._replace(transfers=()))
 
@@ -62,12 +59,11 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
         if isinstance(job.work, Repair):
             yield from repairs.details(job.work)
         elif isinstance(job.work, Rollout):
-            yield from _rollout(job, job.work)
+            yield from _rollout_lines(job, job.work)
         else:
             yield from transfer_details(job.work)
-        # `intent` says who set the state that the job ends, and when, if that may have been on purpose.
         if job.intent:
-            yield _jobs_line("warning", f"note: {job.intent}, so --yes needs --select")
+            yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
         yield []
 
 
@@ -86,21 +82,17 @@ def nothing_planned(planned: RepairPlan) -> str:
     return "--fix-cluster has no repair for this: follow the 'fix' lines above"
 
 
-def _rollout(job: Job, work: Rollout) -> Lines:
+def _rollout_lines(job: Job, work: Rollout) -> Lines:
     codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
     disruption = repairs.describe_disruption(job.disruption)
-    yield _jobs_line("dim", f"for {codes}; {disruption}" if codes else disruption)
+    yield indented_line("dim", f"for {codes}; {disruption}" if codes else disruption)
     yield from repairs.rollout_document(work)
     if job.preview:
-        yield _jobs_line("note", PREDICTION_HEADING)
-        yield from (_jobs_line("plain", line, 5) for line in job.preview)
+        yield indented_line("note", PREDICTION_HEADING)
+        yield from (indented_line("plain", line, 5) for line in job.preview)
     if job.stops_cluster:
-        yield _jobs_line("warning", "note: this stops the cluster on all nodes at once")
-    yield _jobs_line("dim", "each step is checked first; at any surprise, hadoctor goes back")
-
-
-def _jobs_line(style: str, text: str, indent: int = 3) -> list[Piece]:
-    return [("plain", " " * indent), HANG, (style, printable(text))]
+        yield indented_line("warning", "note: this stops the cluster on all nodes at once")
+    yield indented_line("dim", "each step is checked first; at any surprise, hadoctor goes back")
 
 
 def job_object(job: Job) -> dict[str, Any]:
@@ -124,51 +116,44 @@ def _work_lines(work: Transfer | Repair | Rollout) -> list[str]:
     return changes(work)
 
 
-# The plan for files that differ: the versions of each file, the choice, and what each node gets.
-
-
 def distribution_document(proposal: Proposal) -> Lines:
-    yield _distribution_line("code", f"{proposal.file} is not the same on all nodes", 0)
+    yield indented_line("code", f"{proposal.file} is not the same on all nodes", 0)
     for version in proposal.versions:
-        yield _distribution_line(
-            "plain", f"{version.names}: {_describe_version(version, proposal)}"
-        )
+        yield indented_line("plain", f"{version.names}: {_describe_version(version, proposal)}")
     if proposal.missing:
-        yield _distribution_line("plain", f"{', '.join(proposal.missing)}: missing")
+        yield indented_line("plain", f"{', '.join(proposal.missing)}: missing")
     choice = proposal.choice
     if isinstance(choice, Winner):
-        yield _distribution_line(
+        yield indented_line(
             "good", f"proposed: the version of {choice.version.names}; {choice.why}"
         )
     else:
-        yield _distribution_line("warning", f"hadoctor does not choose: {choice.why}")
-    for unfit in proposal.excluded:
-        yield _distribution_line("warning", f"not for {unfit.node}: {unfit.why}")
+        yield indented_line("warning", f"hadoctor does not choose: {choice.why}")
+    for excluded in proposal.excluded:
+        yield indented_line("warning", f"not for {excluded.node}: {excluded.why}")
     yield []
     for transfer in proposal.transfers:
-        yield _distribution_line("code", f"plan: {transfer.order.title}", 0)
+        yield indented_line("code", f"plan: {transfer.order.title}", 0)
         yield from transfer_details(transfer)
         yield []
     for manual in proposal.manual:
         yield from manual_lines(manual)
     for transfers in proposal.alternatives:
         source = transfers[0].order.origin.node
-        yield _distribution_line(
-            "code", f"by hand, if the {proposal.file} of {source} is correct:", 0
-        )
-        yield from _commands(transfers)
+        yield indented_line("code", f"by hand, if the {proposal.file} of {source} is correct:", 0)
+        yield from _transfer_command_lines(transfers)
 
 
 def manual_lines(manual: ManualTransfer) -> Lines:
-    yield _distribution_line("code", f"by hand: {manual.transfer.order.title}", 0)
-    yield _distribution_line("dim", f"why not automatic: {manual.why}")
-    yield from _commands([manual.transfer])
+    yield indented_line("code", f"by hand: {manual.transfer.order.title}", 0)
+    yield indented_line("dim", f"why not automatic: {manual.why}")
+    yield from _transfer_command_lines([manual.transfer])
 
 
 def remaining_steps(title: str, steps: Iterable[ManualStep]) -> Lines:
-    yield _distribution_line("code", title, 0)
+    yield indented_line("code", title, 0)
     for step in steps:
-        yield _distribution_line("plain", f"{step.node}: {step.text}")
+        yield indented_line("plain", f"{step.node}: {step.text}")
         if step.command:
             yield _command(step.command)
     yield []
@@ -188,9 +173,9 @@ def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
         how = "follow these steps"
         if plans[first].repairs:
             how = f"run 'hadoctor diagnose --fix', or {how} without its verification and rollback"
-        yield _distribution_line("note", f"on {first}, as root: {how}", 0)
+        yield indented_line("note", f"on {first}, as root: {how}", 0)
         if others:
-            yield _distribution_line(
+            yield indented_line(
                 "dim", f"then the same on {', '.join(others)}, if it is still needed", 0
             )
         yield from map(list, lines)
@@ -210,32 +195,32 @@ def transfer_details(transfer: Transfer) -> Lines:
     node = transfer.node
     yield from _colored_changes(transfer)
     if transfer.is_key:
-        yield _distribution_line(
+        yield indented_line(
             "dim", f"{node} fetches the key with its own ssh; hadoctor sees only a digest"
         )
     if transfer.doubt:
-        yield _distribution_line(
+        yield indented_line(
             "warning",
             f"note: {transfer.doubt}, so --yes needs --allow"
             f" {transfer.disruption.word}; nothing is restarted",
         )
-    yield _distribution_line(
+    yield indented_line(
         "dim", f"{node} rolls it back if verification fails or the connection is lost"
     )
 
 
-def _commands(transfers: Iterable[Transfer]) -> Lines:
+def _transfer_command_lines(transfers: Iterable[Transfer]) -> Lines:
     groups: dict[tuple[str, str], list[Transfer]] = {}
     for transfer in transfers:
         groups.setdefault(transfer_commands(transfer), []).append(transfer)
     for lines, group in groups.items():
         yield from _colored_changes(group[0])
         names = ", then on ".join(member.node for member in group)
-        yield _distribution_line(
+        yield indented_line(
             "plain", f"As root on {names} (any secure way of copying can replace scp):"
         )
         yield from map(_command, lines)
-    yield _distribution_line(
+    yield indented_line(
         "plain", "If this does not print 'installed', nothing was replaced. Diagnose again."
     )
     yield []
@@ -256,10 +241,6 @@ def changes(transfer: Transfer) -> list[str]:
         return difference(transfer.old or b"", transfer.new, old, new)
     before = f"{order.before.size} bytes" if order.before else "missing"
     return [f"-{old} ({before})", f"+{new} ({order.after.size} bytes)"]
-
-
-def _distribution_line(style: str, text: str, indent: int = 3) -> list[Piece]:
-    return [("plain", " " * indent), HANG, (style, printable(text))]
 
 
 def _command(text: str) -> list[Piece]:
@@ -287,7 +268,7 @@ def distribution_object(proposal: Proposal) -> dict[str, Any]:
         "by_hand": [
             {**_transfer_object(transfer), "why": why} for transfer, why in proposal.manual
         ],
-        "left_out": [unfit._asdict() for unfit in proposal.excluded],
+        "left_out": [excluded._asdict() for excluded in proposal.excluded],
         "alternatives": [
             [*map(_transfer_object, transfers)] for transfers in proposal.alternatives
         ],

@@ -1,5 +1,5 @@
-"""Writes the report as JSON or JSON Lines. report-v1.schema.json describes the format. Within one version
-of it, fields are only added."""
+"""Writes the report as JSON. report-v1.schema.json describes the format. Within one version of it,
+fields are only added."""
 
 from __future__ import annotations
 
@@ -432,30 +432,27 @@ def _location_fields(span: Span) -> dict[str, Any]:
     }
 
 
-# JSON Lines: the JSON report with a line for each finding, and a last line with the rest.
-
-
 class JsonLinesWriter:
     """Writes each finding once, whether it arrives before the report is complete or with the report."""
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
-        self._early: set[Hashable] = set()
+        self._written: set[Hashable] = set()
         """The keys of the findings that `write_findings` has written."""
 
     def write_findings(self, findings: list[Reported]) -> None:
         """Writes findings while the run is still going on."""
-        self._findings(findings)
-        self._early.update(map(duplicate_key, findings))
+        self._write_new(findings)
+        self._written.update(map(duplicate_key, findings))
 
     def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
-        self._findings(report.findings, report.causes)
+        self._write_new(report.findings, report.causes)
         summary = document(report, diagnosis)
         del summary["findings"]
         print(json.dumps({"type": "summary", **summary}), file=self._stream, flush=True)
 
-    def _findings(self, findings: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
-        new = (reported for reported in findings if duplicate_key(reported) not in self._early)
+    def _write_new(self, findings: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
+        new = (reported for reported in findings if duplicate_key(reported) not in self._written)
         for fields in finding_objects(new, causes):
             print(json.dumps({"type": "finding", **fields}), file=self._stream)
         self._stream.flush()

@@ -1,8 +1,4 @@
-"""The formats for monitoring: a Nagios plugin, metrics for Prometheus, and the words for planned work.
-
-"Uncounted" findings are in files such as documents and scripts that a search of a folder found. They affect
-neither the plugin state nor the other metrics. `report.account` tells what the cluster is doing now
-(`headline`, `moves`) and what has happened in it (`incident`, `recent`)."""
+"""`--format nagios` writes the status line of a monitoring plugin, and decides its state."""
 
 from __future__ import annotations
 
@@ -16,8 +12,6 @@ from hadoctor.engine import PlannedState, Report, Wait
 from hadoctor.finding import HintKind, Severity
 from hadoctor.report.gaps import gaps, unchecked_by_node, uncounted_total
 from hadoctor.report.text import plural, printable
-
-# Planned work.
 
 _PLANNED_PHRASES = {
     "maintenance": "was put in maintenance",
@@ -69,8 +63,6 @@ def wait_lines(report: Report, wait: Wait) -> Iterator[str]:
     yield from (f"  {clause}" for clause in planned_clauses(report.planned))
 
 
-# The line and the exit code of a monitoring plugin, for Nagios, Icinga and the like.
-
 MAX_MESSAGE_LENGTH = 300
 """The maximum length of the message. Old agents cut the line off at 1024 bytes, and the performance data is
 at its end."""
@@ -101,7 +93,7 @@ def render_nagios(report: Report, stream: TextIO) -> None:
     status = state(report)
     # The performance data has the form `label=value;warning;critical;minimum`.
     data = " ".join(f"{level.word}s={report.count(level)};;;0" for level in reversed(Severity))
-    stream.write(f"{line(status, _text(report, status))} | {data}\n")
+    stream.write(f"{line(status, _status_text(report, status))} | {data}\n")
 
 
 def line(status: PluginState, text: str) -> str:
@@ -109,7 +101,7 @@ def line(status: PluginState, text: str) -> str:
     return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:MAX_MESSAGE_LENGTH]}"
 
 
-def _text(report: Report, status: PluginState) -> str:
+def _status_text(report: Report, status: PluginState) -> str:
     if report.wait:
         head, *details = map(str.strip, wait_lines(report, report.wait))
         return f"{head} {'; '.join(details)}" if report.wait.missing else head
@@ -133,9 +125,9 @@ def _text(report: Report, status: PluginState) -> str:
     text = f"{counts}: " + "; ".join(filter(None, (report.account.headline, str(named))))
     # The finding about an orderly stop gives its age itself.
     incident = report.causes[0].incident if first and named is first[0] else None
-    told = {(node, "stopped") for node in incident.absent} if incident else set()
-    untold = tuple(item for item in report.planned if (item.node, item.state) not in told)
-    planned = "; ".join(planned_clauses(untold))
+    dated = {(node, "stopped") for node in incident.absent} if incident else set()
+    undated = tuple(item for item in report.planned if (item.node, item.state) not in dated)
+    planned = "; ".join(planned_clauses(undated))
     # A long finding must not push the planned work out of the line.
     ending = f"; {planned}"[: MAX_MESSAGE_LENGTH // 2] if planned else ""
     return text[: MAX_MESSAGE_LENGTH - len(ending)] + ending
@@ -144,9 +136,6 @@ def _text(report: Report, status: PluginState) -> str:
 def _gaps(report: Report) -> list[str]:
     """Returns a sentence for each input, rule or part of a node's state that could not be checked."""
     return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *unchecked_by_node(report.unseen)]
-
-
-# Metrics in Prometheus's text format, for the textfile collector of node_exporter.
 
 
 def _labels(**values: str) -> str:
@@ -213,7 +202,6 @@ def render_prometheus(
     gauge("findings", "Findings by severity.", by_severity)
     gauge("rule_findings", "Findings by rule.", by_rule)
     if report.uncounted:
-        # The files that "do not count" are those with uncounted findings; see the top of this module.
         number = len(report.uncounted.findings)
         gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
     if report.causes:

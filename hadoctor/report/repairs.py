@@ -1,7 +1,4 @@
-"""Shows what a repair, a procedure or a rollout would do.
-
-A repair is an automatic change on one node. A procedure is a list of steps for the administrator. A rollout
-is a sequence of actions that hadoctor carries out on several nodes."""
+"""Shows the plan of one node: what each repair would do, and the procedures for the administrator."""
 
 from __future__ import annotations
 
@@ -45,16 +42,11 @@ from hadoctor.repair.step import (
     planned_reversibility,
 )
 from hadoctor.report.causes import FIX_COMMAND, cures_any
-from hadoctor.report.text import HANG, Piece, difference, plural, printable
+from hadoctor.report.text import HANG, Lines, Piece, difference, plural, printable
 from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan
-
-# What a repair would do: its steps with their differences and commands, how much it disrupts, how
-# it is verified and how it is undone.
-
-Lines = Iterator[list[Piece]]
 
 
 def describe_repairs(plan: Plan, first: Iterable[Reported]) -> str:
@@ -124,7 +116,7 @@ def details(repair: Repair) -> Lines:
     )
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NO_OP):
-            yield from _step(step)
+            yield from _colored_step(step)
     if repair.preview:
         yield [("note", f"   {PREDICTION_HEADING}")]
         for line in repair.preview:
@@ -171,7 +163,7 @@ def _cured_codes(cures: tuple[CuredSymptom, ...]) -> str:
     return ", ".join(dict.fromkeys(symptom.code for symptom in cures))
 
 
-def _step(step: Step) -> Lines:
+def _colored_step(step: Step) -> Lines:
     from hadoctor.repair.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []
@@ -227,7 +219,7 @@ def plan_object(plan: Plan) -> dict[str, Any]:
         "protocols": [
             {
                 "title": procedure.title,
-                "cures": _symptoms(procedure.cures),
+                "cures": _symptom_objects(procedure.cures),
                 "why": procedure.why,
                 "lines": [_mask_secrets(line) for line in procedure.lines],
                 "fix_cluster": bool(procedure.rollouts),
@@ -240,7 +232,7 @@ def plan_object(plan: Plan) -> dict[str, Any]:
 def repair_object(repair: Repair) -> dict[str, Any]:
     return {
         "title": repair.title,
-        "cures": _symptoms(repair.cures),
+        "cures": _symptom_objects(repair.cures),
         "disruption": repair.disruption.word,
         "automatic": repair.disruption is Disruption.NONE,
         "risk": repair.risk or None,
@@ -252,7 +244,7 @@ def repair_object(repair: Repair) -> dict[str, Any]:
     }
 
 
-def _symptoms(cures: Iterable[CuredSymptom]) -> list[dict[str, str]]:
+def _symptom_objects(cures: Iterable[CuredSymptom]) -> list[dict[str, str]]:
     return [{"code": symptom.code, "message": symptom.message} for symptom in cures]
 
 
@@ -262,9 +254,7 @@ def _step_object(step: Step) -> dict[str, Any]:
     return {"kind": type(step).__name__, "path": path, "shows": step_lines(step), "undo": undo}
 
 
-# A rollout as numbered steps in plain words, with the diffs of its files.
-
-_CHECKS = {
+_REQUIREMENT_TEXTS = {
     Need.MEMBERS: "check that the cluster runs on {}",
     Need.DOWN: "check that corosync is stopped on {}",
     Need.OUTSIDE: "check that no other node is in one cluster with {}",
@@ -332,7 +322,7 @@ def _rollout_text(
         )
     place = _format_nodes(action.nodes, all_nodes)
     if isinstance(action, Require):
-        return _CHECKS[action.need].format(place)
+        return _REQUIREMENT_TEXTS[action.need].format(place)
     if isinstance(action, Execute):
         return f"run on {place}: {command_line(action.do)}"
     if isinstance(action, Start):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.inputs.language import NOTATIONS
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import fix_applicability, is_blocking
-from hadoctor.report.gaps import truncated_rule_gaps
+from hadoctor.report.gaps import baseline_lines, truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
 
@@ -52,8 +52,6 @@ def summary(
     line, and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
     `uncounted`.
     """
-    # `searched` means that a folder was searched for inputs. The documents and scripts found that way do not
-    # affect the exit code, and have a report of their own in `report.uncounted`.
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:
@@ -68,8 +66,6 @@ def summary(
     if report.suppressed:
         yield [("dim", f"{plural(report.suppressed, 'finding')} suppressed by comments")]
     if report.baseline:
-        from hadoctor.report.gaps import baseline_lines
-
         for line in baseline_lines(report.baseline, verbose=verbose):
             yield [HANG, ("plain", line)]
     more = [f"hadoctor rule {entry.reported.code}" for entry in (shown or uncounted)[:1]]
@@ -84,10 +80,8 @@ def summary(
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     for line in failed_actions(report):
         yield [HANG, ("warning", line)]
-    # These rules were stopped because they had too many findings to list.
     for gap in truncated_rule_gaps(report):
         yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
-    # These parts of a node's state could not be examined.
     if report.unseen:
         from hadoctor.report.gaps import unchecked_by_node
 

@@ -1,7 +1,4 @@
-"""Writes styled lines to a terminal: wrapped to its width, in colour, and in ASCII if it lacks Unicode.
-
-A line is a list of pieces, each a style and a text. Only a line with the marker piece HANG is wrapped, and
-its continuation lines are indented to that marker."""
+"""Writes styled lines to a terminal: wrapped to its width, in colour, and in ASCII if it lacks Unicode."""
 
 from __future__ import annotations
 
@@ -110,8 +107,6 @@ def in_ascii(line: list[Piece]) -> list[Piece]:
     ]
 
 
-# Colours and links for terminals, as plain escape sequences.
-
 STYLES = {
     "error": "1;31",
     "warning": "1;33",
@@ -150,11 +145,6 @@ def _rule_url(code: str) -> str:
 
     return terminal_url(code)
 
-
-# Breaks lines between words, so that a terminal has no reason to break them inside words.
-#
-# A command stays on one line. If no line can hold it, its lines end with a backslash, and no quoted
-# word is broken: it can always be pasted.
 
 FALLBACK_INDENT = 4
 """The indentation of continuation lines, if aligning them with the text would leave too little room."""

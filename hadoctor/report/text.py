@@ -1,4 +1,5 @@
-"""Text that is safe to show on a terminal: code frames, differences, commands and links."""
+"""Defines the styled pieces of a line, and makes text safe to show: an input must not send control
+sequences to the terminal."""
 
 from __future__ import annotations
 
@@ -12,8 +13,6 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.model.redaction import shown_bytes
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.util.secrets import mask_named_secrets
-
-# Text that is safe to show: an input must not send control sequences to the terminal.
 
 
 def printable(text: str) -> str:
@@ -52,11 +51,14 @@ def shortened(text: str, columns: int) -> str:
     return f"{' '.join(words)} …"
 
 
+def indented_line(style: str, text: str, indent: int = 3) -> list[Piece]:
+    """Returns a line with the printable form of a text, and a hanging indent."""
+    return [("plain", " " * indent), HANG, (style, printable(text))]
+
+
 def plural(number: int, word: str) -> str:
     return f"{number} {word}" if number == 1 else f"{number} {word}s"
 
-
-# Code frames: the source lines of a finding, with marks below them.
 
 TAB = "    "
 DEFAULT_LINE_WIDTH = 160
@@ -66,6 +68,8 @@ MIN_LINE_WIDTH = 20
 
 Piece = tuple[str, str]
 """A style and a text. `terminal.STYLES` has the colour of each style."""
+Lines = Iterator[list[Piece]]
+
 HANG: Piece = ("hang", "")
 """The marker for a hanging indent: if a line is wrapped, its continuation lines begin here. Lines without
 it are never wrapped."""
@@ -93,15 +97,17 @@ def frame(marks: Sequence[FrameMark], columns: int = 0, fixed: str = "") -> Iter
     for mark in sorted(marks, key=lambda mark: not mark.main):
         if mark.at.source not in sources:
             sources.append(mark.at.source)
-    digits = gutter(marks)
-    room = max(MIN_LINE_WIDTH, columns - digits - len(" │ ")) if columns else DEFAULT_LINE_WIDTH
+    gutter_width = gutter(marks)
+    room = (
+        max(MIN_LINE_WIDTH, columns - gutter_width - len(" │ ")) if columns else DEFAULT_LINE_WIDTH
+    )
     for number, source in enumerate(sources):
         file_marks = [mark for mark in marks if mark.at.source is source]
         if number or not any(mark.main for mark in file_marks):
-            yield [("gutter", " " * digits + " ┆ "), HANG, ("path", printable(source.name))]
-        yield from _file_lines(file_marks, digits, room)
+            yield [("gutter", " " * gutter_width + " ┆ "), HANG, ("path", printable(source.name))]
+        yield from _file_lines(file_marks, gutter_width, room)
         if fixed and not number and width(fixed) <= room:
-            yield [("gutter", " " * digits + " + "), ("fixed", fixed)]
+            yield [("gutter", " " * gutter_width + " + "), ("fixed", fixed)]
 
 
 def line_text(data: bytes) -> str:
@@ -109,20 +115,20 @@ def line_text(data: bytes) -> str:
     return _to_printable(mask_named_secrets(data))
 
 
-def _file_lines(marks: list[FrameMark], digits: int, room: int) -> Iterator[list[Piece]]:
+def _file_lines(marks: list[FrameMark], gutter_width: int, room: int) -> Iterator[list[Piece]]:
     lines: dict[int, list[FrameMark]] = {}
     for mark in sorted(marks, key=lambda mark: (mark.at.start, not mark.main)):
         lines.setdefault(mark.at.line, []).append(mark)
     previous_line = 0
     for line, line_marks in lines.items():
         if previous_line and line > previous_line + 1:
-            yield [("gutter", " " * digits + " …")]
+            yield [("gutter", " " * gutter_width + " …")]
         previous_line = line
-        yield from _marked_line(line, line_marks, digits, room)
+        yield from _marked_line(line, line_marks, gutter_width, room)
 
 
 def _marked_line(
-    line: int, marks: list[FrameMark], digits: int, room: int
+    line: int, marks: list[FrameMark], gutter_width: int, room: int
 ) -> Iterator[list[Piece]]:
     """Yields a source line, and below it the rows that underline its marks."""
     source = marks[0].at.source
@@ -132,7 +138,7 @@ def _marked_line(
     begin, end = _visible_range(data, min(places)[0], max(end for _, end in places), room)
     cut_before, data, cut_after = data[:begin], data[begin:end], data[end:]
     text = (ELLIPSIS if cut_before else "") + _to_printable(data) + (ELLIPSIS if cut_after else "")
-    yield [("gutter", f"{line:>{digits}} │ "), ("source", text)]
+    yield [("gutter", f"{line:>{gutter_width}} │ "), ("source", text)]
     shift = len(ELLIPSIS) if cut_before else 0
     row: list[Piece] = []
     used = 0
@@ -147,7 +153,7 @@ def _marked_line(
             yield row
             row = []
         if not row:
-            row, used = [("gutter", " " * digits + " │ ")], 0
+            row, used = [("gutter", " " * gutter_width + " │ ")], 0
         style, sign = ("mark", "^") if mark.main else ("note", "-")
         length = max(1, width(_to_printable(data[first:last])))
         row.append((style, " " * (left - used) + sign * length))
@@ -187,9 +193,6 @@ def _to_printable(data: bytes) -> str:
     return printable(decode_for_display(data).replace("\t", TAB))
 
 
-# Diffs that are safe to show and contain no secrets.
-
-
 def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
     """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
     from hadoctor.engine.fix import masked_diff
@@ -200,8 +203,6 @@ def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
         "\t".join(map(printable, line.split("\t"))) for line in masked_diff(before, after, old, new)
     ]
 
-
-# Recognises a command in a text.
 
 _UNAMBIGUOUS_PROGRAMS = r"""
     systemctl journalctl systemd-analyze hostnamectl timedatectl chronyc crm_\w+ crmadmin cibadmin
@@ -224,8 +225,6 @@ PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGR
 """Matches the name of a program at the start of a command. `terminal` uses it to keep commands in one
 piece."""
 
-
-# The URL of a rule's documentation.
 
 BASE_URL_VARIABLE = "HADOCTOR_DOCS_URL"
 INSTALLED_DOCS = "/usr/share/hadoctor"

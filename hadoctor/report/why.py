@@ -150,7 +150,6 @@ def write_json(
     from hadoctor import __version__
 
     document: dict[str, Any] = {
-        # The mark is the name and version of the format.
         "format": WHY.mark,
         "tool": {"name": "hadoctor", "version": __version__},
     }

@@ -340,5 +340,5 @@ def test_from_a_node_whose_file_may_not_be_read(
     found = subjects(snapshot, DEFAULTS), DEFAULTS
     monkeypatch.setattr(generate_input, "_read_existing", lambda start: found)
     with pytest.raises(SystemExit):
-        generate_input._load_description(None, "node", DescriptionOptions())
+        generate_input.load_description(None, "node", DescriptionOptions())
     assert capsys.readouterr().err == f"hadoctor: {why}\n"

@@ -34,7 +34,7 @@ ELSEWHERE = {
 NOT_TYPED = {
     "jobs._plan_remotely": "it has no command: it only says to run --fix on the node",
     "jobs._node_job": "it has the steps of a repair that the gate has refused",
-    "wanted._plan": "it has no lines, only a rollout",
+    "wanted._procedure": "it has no lines, only a rollout",
     "procedure.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""

@@ -1,7 +1,8 @@
-"""`hadoctor lsp`: the language server, on standard input and output.
+"""`hadoctor lsp` runs the language server, on standard input and output.
 
-This module has the session, hovers, completions and the background checks. `document` has the protocol and
-the diagnostics, and `cursor` finds what can be typed at the cursor."""
+`server` has the session, in JSON-RPC (`protocol`). `background` checks each open `document` for its
+`diagnostics`. `assistance` answers hovers and completions, for which the `…_slots` modules find the word
+at the `cursor`, with the names in `vocabulary`."""
 
 from __future__ import annotations
 
@@ -62,8 +63,6 @@ def lsp(
     # The protocol defines these exit codes.
     sys.exit(0 if shut_down else 1)
 
-
-# A session with an editor: the requests and notifications that hadoctor understands.
 
 SYNC_FULL_TEXT = 1
 """The protocol's TextDocumentSyncKind.Full: the editor sends the whole text with each change."""
@@ -232,8 +231,6 @@ class Server:
         )
 
 
-# Hovers and completions.
-
 _SLOT_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cursor.cib_slot_at}
 
 
@@ -299,8 +296,6 @@ def _slot_at(open_document: OpenDocument, offset: int) -> Slot | None:
         return slot
     return _SLOT_FINDERS[language](source, offset, setup.targets)
 
-
-# Checks the newest version of each open document in the background.
 
 QUICK_CHECK_SECONDS = 0.05
 """A check that takes fewer CPU seconds than this runs after every change."""

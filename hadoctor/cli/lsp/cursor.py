@@ -1,6 +1,7 @@
-"""Finds the word at the cursor and its completions, with one `…_slot_at` function for each language.
+"""Describes the word at the cursor as a slot, with its completions and its explanation.
 
-The text is usually incomplete at the cursor, so these functions work on its syntax, not on the model."""
+Each language has a `…_slots` module that finds the slot. The text is usually incomplete at the cursor,
+so they work on its syntax, not on the model."""
 
 from __future__ import annotations
 
@@ -82,9 +83,6 @@ def completions_of(
     return [Completion(word, kind) for word in dict.fromkeys(words)]
 
 
-# The cursor in a corosync.conf.
-
-
 def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     slot, options_schema = word_at(source.text, offset), schema_for(targets.corosync)
     line_start = source.text.rfind("\n", 0, offset) + 1
@@ -142,8 +140,6 @@ def _corosync_names(options_schema: Schema, section: str) -> Iterator[Completion
         ):
             yield Completion(name, CompletionKind.SECTION, separator=" {")
 
-
-# The names and values that crm text, pcs commands and CIB XML have in common.
 
 BOOLEANS = ("true", "false")
 META_PLACES = {
@@ -226,7 +222,6 @@ class Vocabulary(NamedTuple):
                 yield parameter.name, summarize_parameter(parameter)
         names = options.names(self.place, self.release) if self.place else ()
         for option in filter(None, map(self._option, sorted(set(names) - set(declared)))):
-            # `generated` means that the cluster sets the option itself.
             if not option.generated and not option.deprecated_for(self.release):
                 yield option.name, option.meaning
 
@@ -248,13 +243,11 @@ def offer_actions(slot: Slot, agent: Agent | None) -> Slot:
     return slot.with_choices(completions_of((*_BASIC_ACTIONS, *others)), agent_page(agent))
 
 
-# The cursor in crm text. The words before it in its statement say what belongs there.
-
 _TAG_BY_KEYWORD = {kind.keyword: kind.tag for kind in KINDS.values()}
-_TAGS_WITH_AGENT = ("primitive", "template")
+TAGS_WITH_AGENT = ("primitive", "template")
 _CRM_PARTS = {
     **dict.fromkeys(
-        _TAGS_WITH_AGENT, ("params", "meta", "op", "utilization", "op_params", "op_meta")
+        TAGS_WITH_AGENT, ("params", "meta", "op", "utilization", "op_params", "op_meta")
     ),
     **dict.fromkeys(("group", "clone", "master"), ("meta", "params")),
     "bundle": (
@@ -306,11 +299,11 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     tag = _TAG_BY_KEYWORD.get(before[0], before[0])
     if len(before) == 1 and before[0] not in _CRM_PLACES:
         return None  # The user chooses the id.
-    if tag in _TAGS_WITH_AGENT and len(before) == 2:
+    if tag in TAGS_WITH_AGENT and len(before) == 2:
         slot = word_at(text, offset, ":@")
         page = agent_page(agents.agent(*_crm_agent_name(text, slot.word)))
         return slot.with_choices(completions_of(agents.names(), CompletionKind.AGENT), page)
-    if tag in _TAGS_WITH_AGENT and before[-1] == "op":
+    if tag in TAGS_WITH_AGENT and before[-1] == "op":
         return offer_actions(slot, agents.agent(*_crm_agent_name(text, before[2])))
     parts = _CRM_PARTS.get(tag, ())
     part = next((word for word in reversed(before[2:]) if word in parts), before[0])
@@ -348,7 +341,7 @@ def _crm_vocabulary(text: str, before: list[str], part: str, release: Target) ->
     if part == "meta":
         return Vocabulary(release, META_PLACES.get(tag))
     # The keyword `params` is optional right after the agent.
-    if tag in _TAGS_WITH_AGENT and part in ("params", before[0]):
+    if tag in TAGS_WITH_AGENT and part in ("params", before[0]):
         name = _crm_agent_name(text, before[2])
         return agent_vocabulary(release, agents.agent(*name), name[0])
     return Vocabulary(release, _CRM_PLACES.get(part))
@@ -365,8 +358,6 @@ def _crm_agent_name(text: str, word: str) -> tuple[str, str, str]:
     agent_class = qualifiers[0] if qualifiers else "stonith" if name.startswith("fence_") else "ocf"
     return agent_class, default_provider(name) if agent_class == "ocf" else "", name
 
-
-# The cursor in a pcs command, which may be part of a script or a document.
 
 _MAX_PCS_COMMAND_LENGTH = 4096
 _PCS_OPTIONS_WITH_VALUE = ("-f", "--group", "--before", "--after")
@@ -487,8 +478,6 @@ def _is_fence_agent(agent: str) -> bool:
     return agent.startswith("stonith:")
 
 
-# The cursor in CIB XML. An XML parser gives up at a half-typed tag, so tags are found by a pattern.
-
 _TAG = re.compile(
     r"<!--.*?(?:-->|\Z)|<[?!][^<>]*"
     r"|<(?P<closing>/?)(?P<name>[\w.-]*)"
@@ -592,7 +581,7 @@ def _offer_attribute_values(
             if attribute == "name"
             else vocabulary.value(slot, tag.get("name"))
         )
-    if tag.name in _TAGS_WITH_AGENT and attribute in _AGENT_ATTRIBUTES:
+    if tag.name in TAGS_WITH_AGENT and attribute in _AGENT_ATTRIBUTES:
         name = _cib_agent_name(text, path)
         parts = _next_agent_parts(name[: _AGENT_ATTRIBUTES.index(attribute)])
         return slot.with_choices(
@@ -616,7 +605,7 @@ def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
         return Vocabulary(release, Place.PROPERTY)
     if nvset == "meta_attributes":
         return Vocabulary(release, META_PLACES.get(owner))
-    if nvset == "instance_attributes" and owner in _TAGS_WITH_AGENT:
+    if nvset == "instance_attributes" and owner in TAGS_WITH_AGENT:
         name = _cib_agent_name(text, path)
         return agent_vocabulary(release, agents.agent(*name), name[0])
     is_node_attribute = (owner, nvset) == ("node", "instance_attributes")
@@ -624,7 +613,7 @@ def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
 
 
 def _cib_agent_name(text: str, path: list[_Tag]) -> tuple[str, str, str]:
-    resource = next((tag for tag in reversed(path) if tag.name in _TAGS_WITH_AGENT), path[-1])
+    resource = next((tag for tag in reversed(path) if tag.name in TAGS_WITH_AGENT), path[-1])
     if template_id := resource.get("template"):
         templates = (tag for tag, _ in _tags(text) if tag.name == "template")
         resource = next((tag for tag in templates if tag.get("id") == template_id), resource)

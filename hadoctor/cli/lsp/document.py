@@ -1,4 +1,4 @@
-"""The data of the language server: open documents, JSON-RPC messages, diagnostics and quick fixes."""
+"""Holds the text of an open file, and converts between byte offsets and the editor's positions."""
 
 from __future__ import annotations
 
@@ -112,8 +112,6 @@ def _utf16_length(text: str) -> int:
     return len(text.encode("utf-16-le", "surrogatepass")) // 2
 
 
-# JSON-RPC with the framing of the Language Server Protocol.
-
 Json = dict[str, Any]
 
 PARSE_ERROR = -32700
@@ -206,8 +204,6 @@ class EditorConnection:
         self.send(id=request, error={"code": error.code, "message": str(error)})
 
 
-# The findings of a document as diagnostics, and their fixes as code actions.
-
 SEVERITIES = {Severity.ERROR: 1, Severity.WARNING: 2, Severity.INFO: 3}
 """The protocol's DiagnosticSeverity for each severity."""
 UNSAFE_PREFIX = "Unsafe (changes what the cluster does): "
@@ -263,7 +259,6 @@ def _from_report(document: OpenDocument, report: Report) -> Iterator[Diagnostic]
     for reported in report.findings:
         if reported.finding.at.source.name == document.path:
             yield _from_finding(document, reported)
-    # `unused` has the suppression comments that hide no finding.
     for unused in report.unused:
         yield _diagnostic(document, document.locate(unused.at), Severity.INFO, [unused.why])
 

@@ -1,5 +1,5 @@
-"""Repairs of the live CIB: forgotten settings, standby and maintenance, and old failures. A planner fixes
-`context.findings` (its `cures`), and looks for obstacles in `context.related`, all findings of its rules."""
+"""Plans changes of the live CIB: the fixes of findings, and the end of forgotten standby and
+maintenance."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ PAUSE_CODES = ("PCM004", "PCM005", "RES022", "FEN008")  # maintenance, standby a
 CIB_CODES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
 NO_EFFECT = "nothing moves, starts or stops"
 UNMONITORED = "resources may start or move, because their monitors were off or ignored"
-BEHAVIOUR = "it changes how the cluster behaves"
+CHANGES_BEHAVIOUR = "it changes how the cluster behaves"
 _FENCING_CODES = ("FEN",)
 """hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
 
@@ -81,10 +81,10 @@ def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disrupti
     return Disruption.FAILOVER if recent else Disruption.RESTART
 
 
-def preview_lines(reported: Reported, expected: CibPrediction) -> tuple[str, ...]:
+def preview_lines(reported: Reported, prediction: CibPrediction) -> tuple[str, ...]:
     if any(intent.unwatched for intent in reported.finding.intents):
-        return *expected.lines, UNMONITORED
-    return expected.lines or (NO_EFFECT,)
+        return *prediction.lines, UNMONITORED
+    return prediction.lines or (NO_EFFECT,)
 
 
 def plan_fix(
@@ -92,7 +92,7 @@ def plan_fix(
     reported: Reported,
     state: ClusterState,
     cluster: ClusterContext,
-    least: Disruption,
+    min_disruption: Disruption,
     risk: str = "",
 ) -> Repairs:
     """Yields the repair that applies a finding's fix to the live CIB, or a procedure if that is unsafe."""
@@ -100,40 +100,42 @@ def plan_fix(
     if not steps:
         return
     source = reported.finding.at.source
-    expected = why_busy(context.world, state) or predict_cib(source.data, after, context.world)
-    if isinstance(expected, str):
-        yield _manual(context, reported, cluster, expected)
+    prediction = why_busy(context.world, state) or predict_cib(source.data, after, context.world)
+    if isinstance(prediction, str):
+        yield _manual(context, reported, cluster, prediction)
         return
     # These findings name the resources that the fix lets start, so their errors count too.
     named = _resource_names(reported) if reported.code in ("RES022", "FEN008") else frozenset()
-    if why := _objection(context, reported, expected._replace(touched=expected.touched | named)):
+    if why := _objection(
+        context, reported, prediction._replace(touched=prediction.touched | named)
+    ):
         yield _manual(context, reported, cluster, why)
     else:
-        yield _repair(context, reported, steps, expected, least, risk)
+        yield _repair(context, reported, steps, prediction, min_disruption, risk)
 
 
 def _repair(
     context: Context,
     reported: Reported,
     steps: tuple[Step, ...],
-    expected: CibPrediction,
-    least: Disruption,
+    prediction: CibPrediction,
+    min_disruption: Disruption,
     risk: str,
 ) -> Repair:
     return context.repair(
         _title(reported),
         *steps,
         cures=_cured_findings(context, reported),
-        disruption=max(least, expected.disruption),
-        preview=preview_lines(reported, expected),
+        disruption=max(min_disruption, prediction.disruption),
+        preview=preview_lines(reported, prediction),
         risk=risk,
-        settle=20.0,  # seconds for the findings to disappear
+        settle=20.0,
     )
 
 
 def _cured_findings(context: Context, reported: Reported) -> tuple[Reported, ...]:
     """Returns all findings about the same setting, such as the role of a group of fence devices."""
-    keys = {intent.key for intent in reported.finding.intents}  # settings that may be deliberate
+    keys = {intent.key for intent in reported.finding.intents}
     return reported, *(
         other
         for other in context.related
@@ -155,9 +157,13 @@ def find_error(context: Context, cure: Reported, resources: frozenset[str]) -> R
     """Returns an error of a resource that would start or move: it would fail, and could cause fencing."""
     for other in context.related:
         affected = bool(resources & _resource_names(other))
-        # An error that only says that a setting keeps the resource from running is no obstacle.
-        kept = isinstance(other.finding.data, KeptFromRunning)
-        if affected and other != cure and other.severity is Severity.ERROR and not kept:
+        is_only_kept_from_running = isinstance(other.finding.data, KeptFromRunning)
+        if (
+            affected
+            and other != cure
+            and other.severity is Severity.ERROR
+            and not is_only_kept_from_running
+        ):
             return other
     return None
 
@@ -191,16 +197,22 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
         if steps:
             count += 1
             before = cure.finding.at.source.data
-            expected = predict_cib(before, after, context.world) if len(before) < MAX_CIB else ""
-            if isinstance(expected, str):
-                yield _manual(context, cure, cluster, BEHAVIOUR, (expected,) if expected else ())
+            prediction = predict_cib(before, after, context.world) if len(before) < MAX_CIB else ""
+            if isinstance(prediction, str):
+                yield _manual(
+                    context, cure, cluster, CHANGES_BEHAVIOUR, (prediction,) if prediction else ()
+                )
                 continue
-            procedure = _manual(context, cure, cluster, BEHAVIOUR, expected.lines or (NO_EFFECT,))
+            procedure = _manual(
+                context, cure, cluster, CHANGES_BEHAVIOUR, prediction.lines or (NO_EFFECT,)
+            )
             # A service must not stop just to follow advice about the configuration.
-            risky = expected.disruption > Disruption.RESTART or cure.within(_FENCING_CODES)
-            blocked = may_be_deliberate(cure) or find_error(context, cure, expected.touched)
+            risky = prediction.disruption > Disruption.RESTART or cure.within(_FENCING_CODES)
+            blocked = may_be_deliberate(cure) or find_error(context, cure, prediction.touched)
             if not (risky or blocked or why_busy(context.world, state)):
-                repair = _repair(context, cure, steps, expected, Disruption.RESTART, BEHAVIOUR)
+                repair = _repair(
+                    context, cure, steps, prediction, Disruption.RESTART, CHANGES_BEHAVIOUR
+                )
                 procedure = procedure._replace(repair=repair)
             yield procedure
 
@@ -209,11 +221,13 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
 def prepare_upgrade(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
     """Plans the fixes for an upgrade. They may restart a resource, as it would not run afterwards."""
     for reported in context.findings:
-        for work in plan_fix(context, reported, state, cluster, Disruption.RESTART, BEHAVIOUR):
+        for work in plan_fix(
+            context, reported, state, cluster, Disruption.RESTART, CHANGES_BEHAVIOUR
+        ):
             if isinstance(work, Procedure):
                 yield work
                 continue
-            procedure = _manual(context, reported, cluster, BEHAVIOUR, work.preview)
+            procedure = _manual(context, reported, cluster, CHANGES_BEHAVIOUR, work.preview)
             yield (
                 procedure if reported.within(_FENCING_CODES) else procedure._replace(repair=work)
             )
@@ -260,12 +274,12 @@ def end_transient_pauses(
         return
     for (node, name), (cure,) in paused:
         after = without_attributes(cib, [node], name.__eq__)
-        steps = tuple(_unset(context, cib, after, node, name))
-        expected = why_busy(context.world, state) or predict_cib(cib, after, context.world)
-        why = expected if isinstance(expected, str) else _objection(context, cure, expected)
+        steps = tuple(_unset_steps(context, cib, after, node, name))
+        prediction = why_busy(context.world, state) or predict_cib(cib, after, context.world)
+        why = prediction if isinstance(prediction, str) else _objection(context, cure, prediction)
         if not steps:
             continue
-        if why or isinstance(expected, str):
+        if why or isinstance(prediction, str):
             yield context.procedure(
                 _TITLES[name].format(node),
                 why,
@@ -276,7 +290,7 @@ def end_transient_pauses(
             )
         else:
             repair = _repair(
-                context, cure, steps, expected, least_disruption(cure, changes), INTENTIONAL
+                context, cure, steps, prediction, least_disruption(cure, changes), INTENTIONAL
             )
             yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
 
@@ -298,14 +312,16 @@ def clear_health_attributes(context: Context) -> Repairs:
         )
 
 
-def _objection(context: Context, reported: Reported, expected: CibPrediction) -> str:
-    if expected.disruption is Disruption.FENCE_RISK:
-        return f"it would {expected.lines[0]}"
-    other = find_error(context, reported, expected.touched)
+def _objection(context: Context, reported: Reported, prediction: CibPrediction) -> str:
+    if prediction.disruption is Disruption.FENCE_RISK:
+        return f"it would {prediction.lines[0]}"
+    other = find_error(context, reported, prediction.touched)
     return f"fix this first: {other}" if other else ""
 
 
-def _unset(context: Context, before: bytes, after: bytes, node: str, name: str) -> Iterator[Step]:
+def _unset_steps(
+    context: Context, before: bytes, after: bytes, node: str, name: str
+) -> Iterator[Step]:
     """Yields steps that delete a transient attribute: through pacemaker-attrd if that daemon knows it, as it
     would restore the value otherwise, and with a patch if crmsh wrote it directly to the CIB."""
     words = ("--node", node, "--name", name)
@@ -338,12 +354,14 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
     if isinstance(cib, Unknown) or why_busy(context.world, state):
         return
     for rsc in by_resource(state):
-        hits = [hit for hit in context.related if {*thing.resources(rsc.id)} & {*hit.finding.about}]
-        failures = [hit for hit in hits if hit.within(("RUN006", "RUN008", "RUN110"))]
+        related = [
+            hit for hit in context.related if {*thing.resources(rsc.id)} & {*hit.finding.about}
+        ]
+        failures = [hit for hit in related if hit.within(("RUN006", "RUN008", "RUN110"))]
         cures = tuple(
             item for item in failures if item in context.findings and not _is_only_stopped(item)
         )
-        errors = [hit for hit in hits if hit not in failures and hit.severity is Severity.ERROR]
+        errors = [hit for hit in related if hit not in failures and hit.severity is Severity.ERROR]
         failed = [item.node for item in rsc.failures] + [count.node for count in rsc.fail_counts]
         nodes = [node for node in dict.fromkeys(failed) if node in state.online_names]
         if not cures or not nodes or errors:
@@ -426,16 +444,16 @@ def _chmod_lines(
 def _cleanup(
     context: Context, cib: bytes, rsc: Instances, nodes: list[str], cures: tuple[Reported, ...]
 ) -> Repairs:
-    expected = predict_cib(cib, _without_failures(cib, rsc, nodes), context.world)
-    if isinstance(expected, str) or expected.disruption is Disruption.FENCE_RISK:
+    prediction = predict_cib(cib, _without_failures(cib, rsc, nodes), context.world)
+    if isinstance(prediction, str) or prediction.disruption is Disruption.FENCE_RISK:
         return
     yield context.repair(
         f"clear the failures of '{rsc.id}' on {', '.join(nodes)}",
         *(Run((*_CLEANUP, f"--resource={rsc.id}", f"--node={node}"), limit=30.0) for node in nodes),
         wait_step(),
         cures=cures,
-        disruption=max(expected.disruption, Disruption.RESTART),
-        preview=expected.lines,
+        disruption=max(prediction.disruption, Disruption.RESTART),
+        preview=prediction.lines,
         risk=_CLEANUP_RISK,
         settle=25.0,
     )

@@ -62,17 +62,17 @@ def start_time_service(
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].refuses}",
-            sh("$ {} -- {}", EDITOR, _config(context.world, usable[0].kind)),
+            sh("$ {} -- {}", EDITOR, _config_path(context.world, usable[0].kind)),
             "$ chronyd -p    # must show no error",
             sh("$ systemctl reset-failed -- {}", unit),
             sh("$ systemctl enable --now -- {}", unit),
         )
     elif usable:
         first = usable[0]
-        known = states(context.world, first.unit)
-        unit = _real_unit_name(first, known)
+        unit_states = states(context.world, first.unit)
+        unit = _real_unit_name(first, unit_states)
         steps: list[Step] = [enable(unit)] if first.enabled is False else []
-        steps += reset_failed(unit, known.get(first.unit, UnitState()))
+        steps += reset_failed(unit, unit_states.get(first.unit, UnitState()))
         steps.append(start(unit))
         slowly = cluster_runs and first.kind == "chrony"
         yield context.repair(
@@ -81,7 +81,7 @@ def start_time_service(
             *([_NO_STEP] if slowly else []),
             disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
             risk=_SLEW_RISK if slowly else _JUMP_RISK,
-            settle=15.0,  # seconds for the finding to disappear
+            settle=15.0,
         )
     elif masked := _masked_unit(context.world):
         yield context.procedure(
@@ -119,12 +119,12 @@ def _masked_unit(world: World) -> str:
 
 @repairs("TIM002")
 def disable_other_time_services(context: Context, clock: Clock) -> Repairs:
-    several = clock.running if len(clock.running) > 1 else _enabled_daemons(clock)
+    competing = clock.running if len(clock.running) > 1 else _enabled_daemons(clock)
     synced = ""
     if clock.state is not None and clock.state.synchronized:
         synced = _KIND_BY_TOOL.get(clock.state.command.split()[0], "")
     keep, *others = sorted(
-        several, key=lambda daemon: (daemon.kind != synced, not daemon.running, _rank(daemon))
+        competing, key=lambda daemon: (daemon.kind != synced, not daemon.running, _rank(daemon))
     )
     known = states(context.world, *(daemon.unit for daemon in others if daemon.unit))
     foreign = [daemon for daemon in others if daemon.running and not _is_active(daemon, known)]
@@ -182,13 +182,17 @@ def correct_clock(
         return
     kind = clock.running[0].kind
     unit = clock.running[0].unit or kind
-    lines = [f"Set time sources that this node can reach in {_config(context.world, kind)}. Then:"]
+    lines = [
+        f"Set time sources that this node can reach in {_config_path(context.world, kind)}. Then:"
+    ]
     lines += [sh("$ systemctl restart -- {}", unit)]
     if kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
-        lines += [sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config(context.world, kind))]
+        lines += [
+            sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config_path(context.world, kind))
+        ]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
@@ -198,7 +202,7 @@ def correct_clock(
         others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
         lines += [sh("$ date -u{}", others)]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
-        lines += _jump(kind, unit, stack, cluster)
+        lines += _step_clock_lines(kind, unit, stack, cluster)
     yield context.procedure(
         "correct the clock",
         "hadoctor cannot know which time source is right, and a clock that jumps disturbs a running"
@@ -207,7 +211,9 @@ def correct_clock(
     )
 
 
-def _jump(kind: str, unit: str, stack: Stack | Unknown, cluster: ClusterContext) -> Iterator[str]:
+def _step_clock_lines(
+    kind: str, unit: str, stack: Stack | Unknown, cluster: ClusterContext
+) -> Iterator[str]:
     step = ("chronyc", "makestep") if kind == "chrony" else ("systemctl", "restart", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
@@ -216,7 +222,7 @@ def _jump(kind: str, unit: str, stack: Stack | Unknown, cluster: ClusterContext)
         yield sh("$ {}", step)
 
 
-def _config(world: World, kind: str) -> str:
+def _config_path(world: World, kind: str) -> str:
     paths = {
         "chrony": CHRONY_FILES,
         "ntp": NTP_FILES,
@@ -231,7 +237,7 @@ def _config(world: World, kind: str) -> str:
 def prevent_jumps(context: Context, clock: Clock) -> Repairs:
     """Limits `makestep` in the file and in the running daemon, without a restart. On a virtual machine,
     which may have been suspended, steps can be necessary: there a human must decide."""
-    for path in dict.fromkeys(step.path for step in clock.steps):  # settings that allow jumps
+    for path in dict.fromkeys(step.path for step in clock.steps):
         steps = [step for step in clock.steps if step.path == path]
         cures = tuple(cure for cure in context.findings if cure.finding.at.source.name == path)
         if not cures:

@@ -1,4 +1,4 @@
-"""Finds the right text of corosync.conf, tests it, and builds the change for all nodes."""
+"""Builds a change of corosync.conf for all nodes, with the commands that test the new file."""
 
 from __future__ import annotations
 
@@ -139,8 +139,6 @@ def _proxmox_lines(cluster: ClusterContext, change: ConfChange) -> Iterator[str]
     )
 
 
-# Correcting a corosync.conf that differs by mistake from the configuration that all members run with.
-
 CONF_CODES = ("COR", "TOT", "NET", "QUO", "SEC")
 DRIFT = "RUN003"  # the rule for a file that differs from the running configuration
 ALL_FIXES = frozenset(Applicability)
@@ -176,11 +174,14 @@ def match_running(context: Context, data: bytes, running: RunningMap) -> ConfFix
         return None  # the file matches, and no finding makes corosync reject it
     check = make_checker(CONF, select_rules((), ()), context.targets)
     before = check(data)
-    wrong = frozenset(
+    wrong_lines = frozenset(
         _line_text(item.finding.at) for item in context.related if item.severity is Severity.ERROR
     )
     # The first attempt uses the rules' fixes and the running values; the second uses only the fixes.
-    strategies = (partial(_running_variants, wrong, context.targets, running), lambda _: iter(()))
+    strategies = (
+        partial(_running_variants, wrong_lines, context.targets, running),
+        lambda _: iter(()),
+    )
     for strategy in strategies:
         closest = _reduce_differences(data, before, check, compare, strategy)
         if closest != data and compare(closest) == frozenset():
@@ -217,9 +218,9 @@ def _line_text(at: Span) -> bytes:
 
 
 def _running_variants(
-    wrong: frozenset[bytes], targets: Targets, running: RunningMap, data: bytes
+    wrong_lines: frozenset[bytes], targets: Targets, running: RunningMap, data: bytes
 ) -> Iterator[bytes]:
-    """Yields the file with the running value of a key, for each differing key on a `wrong` line."""
+    """Yields the file with the running value of a key, for each differing key in `wrong_lines`."""
     model = parse_conf(data, targets)
     if not model:
         return
@@ -227,7 +228,7 @@ def _running_variants(
         pair = change.entry.pair if change.entry else None
         if pair is None or not change.running or not _PLAIN_VALUE.fullmatch(change.running):
             continue
-        if _line_text(pair.span) in wrong:
+        if _line_text(pair.span) in wrong_lines:
             yield apply(data, [set_value(pair, change.running)])
 
 
@@ -272,16 +273,16 @@ def _improves(old: frozenset[str] | None, new: frozenset[str], item: Reported) -
     return not new and (old is None or item.finding.blocks is not None)
 
 
-_OFF = "to_logfile: no\nto_syslog: no\n"
-NO_LOGGING = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"
+_LOGGING_OFF = "to_logfile: no\nto_syslog: no\n"
+NO_LOGGING = f"\nlogging {{\n{_LOGGING_OFF}logger_subsys {{\nsubsys: MAIN\n{_LOGGING_OFF}}}\n}}\n"
 """Appended to the tested text, where later values win, to turn logging off: `corosync -t` logs "exiting
 normally", which reads like a stop of the daemon."""
-_APPEND = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $0 is the file
+_APPEND_AND_RUN = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $0 is the file
 _SHELL_EXEC_ERRORS = (126, 127)
 
 
 def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
-    return "sh", "-c", _APPEND, path, NO_LOGGING, *conf_test("/dev/stdin", corosync)
+    return "sh", "-c", _APPEND_AND_RUN, path, NO_LOGGING, *conf_test("/dev/stdin", corosync)
 
 
 def check_conf_quietly(world: World, corosync: Target) -> CommandResult | Unknown:

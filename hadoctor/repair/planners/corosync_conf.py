@@ -1,5 +1,4 @@
-"""Repairs of corosync.conf and the authkey, which must be the same on all nodes. A `script` has printed
-commands and, unless it is `for_human_only`, a rollout for hadoctor to run."""
+"""Plans to reload or correct corosync.conf, which must be the same on all nodes."""
 
 from __future__ import annotations
 
@@ -82,7 +81,7 @@ def reload_conf(
     if match_running(context, text, running):
         return  # The difference is a mistake in the file, which `correct_errors` fixes.
     needs = needs_of(drift)
-    warning = _warning(context, corosync, drift)
+    warning = _warning_about_drift(context, corosync, drift)
     shared = [diff for diff in drift if not _is_harmless(diff.option)]
     if needs is Requires.RELOAD and not warning and not shared and _can_reload(context, quorum):
         yield context.repair(
@@ -121,7 +120,9 @@ def _has_errors(context: Context, corosync: Corosync) -> bool:
     )
 
 
-def _warning(context: Context, corosync: Corosync, diff: tuple[Difference, ...]) -> Reported | None:
+def _warning_about_drift(
+    context: Context, corosync: Corosync, diff: tuple[Difference, ...]
+) -> Reported | None:
     """Returns a warning about a section that the reload would change."""
     sections = {difference.key.partition(".")[0] for difference in diff}
     for item in context.related:
@@ -161,7 +162,7 @@ def _can_reload(context: Context, quorum: QuorumState) -> bool:
 
 
 _FETCH_CONF = fetch((), CONF, NEW_CONF, "NODE")
-_AUTOMATIC = frozenset({Applicability.SAFE, Applicability.UNSAFE})
+_AUTOMATIC_FIXES = frozenset({Applicability.SAFE, Applicability.UNSAFE})
 
 
 @repairs(*CONF_CODES, DRIFT)
@@ -178,7 +179,7 @@ def correct_errors(
     data = conf.source.data
     if conf.source.name != CONF or context.world.read(CONF) != data or not reads_conf(stack):
         return
-    if stack.corosync is None:  # not running; a finding that `blocks` prevents its start
+    if stack.corosync is None:
         fatal = tuple(
             error for error in file_findings(context, conf, Severity.ERROR) if error.finding.blocks
         )
@@ -235,16 +236,18 @@ def _copy_parts(context: Context, cluster: ClusterContext) -> Iterator[Part]:
         yield sh(
             "  {} && {} && systemctl stop corosync && {}",
             _FETCH_CONF,
-            _install(context),
+            _install_command(context),
             cluster.start,
         )
 
 
-def file_findings(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
+def file_findings(
+    context: Context, conf: CorosyncFile, min_severity: Severity
+) -> tuple[Reported, ...]:
     """Returns the findings that follow from the file's text alone. An edit may not fix the others."""
     source = conf.source
     in_file = [item for item in context.findings if item.finding.at.source.name == source.name]
-    in_file = [item for item in in_file if item.severity >= least]
+    in_file = [item for item in in_file if item.severity >= min_severity]
     check = make_checker(CONF, select_rules((), ()), context.targets)
     codes = {reported.code for reported in check(source.data).findings} if in_file else set()
     return tuple(item for item in in_file if item.code in codes)
@@ -263,7 +266,7 @@ def apply_fixes(
     data: bytes,
     findings: tuple[Reported, ...],
     cluster: ClusterContext,
-    kinds: frozenset[Applicability] = _AUTOMATIC,
+    kinds: frozenset[Applicability] = _AUTOMATIC_FIXES,
 ) -> ConfFix:
     """Returns the text with the fixes of these findings, and with a higher config_version if it is set."""
     # Check it under its real path, as some fixes differ for the file of Proxmox VE.
@@ -352,14 +355,16 @@ def _start_parts(
         return
     if not cluster.all_nodes:
         yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
-        yield f"  {_FETCH_CONF} && {_install(context)} && {cluster.start}"
+        yield f"  {_FETCH_CONF} && {_install_command(context)} && {cluster.start}"
         yield "If there is none, write a new one: hadoctor generate"
         return
     if cluster.peers:
         yield from copy_and_start(context, cluster)
     if fixed.cures(cures):
         change = change_offline(cluster, _change(context, fixed, Requires.FULL_STOP, cluster))
-        if all(hit.finding.fix and hit.finding.fix.applicability in _AUTOMATIC for hit in cures):
+        if all(
+            hit.finding.fix and hit.finding.fix.applicability in _AUTOMATIC_FIXES for hit in cures
+        ):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
             yield from _start_here(context, fixed, cluster)
@@ -392,7 +397,7 @@ def copy_and_start(context: Context, cluster: ClusterContext) -> tuple[str, Scri
     )
 
 
-def _install(context: Context) -> Command:
+def _install_command(context: Context) -> Command:
     return sh("{} && mv {} {}", conf_test_line(NEW_CONF, context.targets.corosync), NEW_CONF, CONF)
 
 
@@ -402,7 +407,7 @@ KEY_MODE = Access(0o400)
 @repairs("SEC005", "SEC006")
 def get_key(context: Context, corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Replaces a missing or truncated key with that of a node on which corosync runs."""
-    if cluster.peers and not _key_path(corosync).endswith("/"):
+    if cluster.peers and not key_path(corosync).endswith("/"):
         yield context.procedure(
             "copy the key from another node",
             "the key must come from another node",
@@ -411,7 +416,7 @@ def get_key(context: Context, corosync: Corosync, stack: Stack, cluster: Cluster
 
 
 def _replace_key_parts(corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Iterator[Part]:
-    copy = Install((cluster.local,), _key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
+    copy = Install((cluster.local,), key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
     if stack.corosync is not None:
         yield script(cluster, copy)
         return
@@ -439,14 +444,12 @@ def replace_weak_key(context: Context, corosync: Corosync, cluster: ClusterConte
 
 
 def new_key(corosync: Corosync, cluster: ClusterContext) -> Install:
-    return Install(cluster.nodes, _key_path(corosync), NewKey(cluster.nodes[0]), access=KEY_MODE)
+    return Install(cluster.nodes, key_path(corosync), NewKey(cluster.nodes[0]), access=KEY_MODE)
 
 
-def _key_path(corosync: Corosync) -> str:
+def key_path(corosync: Corosync) -> str:
     return corosync.text("totem.keyfile") or AUTHKEY
 
-
-# Improvements of corosync.conf can wait, so they come last, and only if nothing is broken.
 
 _RUNTIME_CODES = ("RUN", "FW")
 

@@ -54,9 +54,9 @@ _JOIN_RISK = (
     "the node joins the cluster, which may move resources to it or fence it; an undo does not stop the"
     " services"
 )
-_BLOCKERS = ("COR", "TOT", "NET", "QUO", "FW", "CLU", "SYS", "SEC005", "SEC006", "FEN006", "FEN023")
+_BLOCKING_CODES = tuple("COR TOT NET QUO FW CLU SYS SEC005 SEC006 FEN006 FEN023".split())
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
-_ISOLATING = ("QUO004", "PCM010")
+_ISOLATING_CODES = ("QUO004", "PCM010")
 """With these findings, a node that is alone believes that it may fence the others."""
 _PEER_CODES = ("RUN002", "RUN004")
 """Findings that some nodes are not members, according to a running corosync."""
@@ -70,7 +70,7 @@ _STARTS_SBD = "this also starts SBD, which arms the watchdog"
 _NOT_BY_SYSTEMD = "corosync was not started by systemd, which would start another one"
 
 
-@repairs("RUN001", *_BLOCKERS, *_ISOLATING, *_PEER_CODES)
+@repairs("RUN001", *_BLOCKING_CODES, *_ISOLATING_CODES, *_PEER_CODES)
 def start_daemons(
     context: Context, stack: Stack, services: Services, cluster: ClusterContext, log: Log | Unknown
 ) -> Repairs:
@@ -84,7 +84,7 @@ def start_daemons(
     cures = tuple(hit for hit in down if any(daemon(name) in hit.finding.about for name in names))
     why = _objection(context, stack, services, units) if services.systemd else _NO_UNIT
     if len(units) < len(names) or why:
-        actions = tuple(_actions(cluster, names, units)) if why not in ("", _NO_UNIT) else ()
+        actions = tuple(_start_actions(cluster, names, units)) if why not in ("", _NO_UNIT) else ()
         commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
         startable = services.systemd and len(units) == len(names)
@@ -121,7 +121,7 @@ def _is_safe_with_peers(
 ) -> bool:
     """Returns whether a start is safe once the units are unmasked and the other nodes are running."""
     relaxed = context._replace(
-        related=tuple(item for item in context.related if item.code not in _ISOLATING)
+        related=tuple(item for item in context.related if item.code not in _ISOLATING_CODES)
     )
     usable = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
     return _objection(relaxed, stack, services, usable) in ("", _STARTS_SBD) and not _blocker(
@@ -129,7 +129,9 @@ def _is_safe_with_peers(
     )
 
 
-def _actions(cluster: ClusterContext, names: list[str], units: list[Service]) -> Iterator[Action]:
+def _start_actions(
+    cluster: ClusterContext, names: list[str], units: list[Service]
+) -> Iterator[Action]:
     if any(unit.drop_ins or unit.refused for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
     yield from (unmask(cluster, unit.name) for unit in units if unit.state.startswith("masked"))
@@ -206,8 +208,8 @@ def _repeated_failure(world: World, units: list[Service]) -> str:
 
 def _blocker(context: Context, stack: Stack) -> str:
     for reported in context.related:
-        blocks = reported.severity is Severity.ERROR and reported.within(_BLOCKERS)
-        blocks = blocks or reported.finding.blocks is not None or reported.code in _ISOLATING
+        blocks = reported.severity is Severity.ERROR and reported.within(_BLOCKING_CODES)
+        blocks = blocks or reported.finding.blocks is not None or reported.code in _ISOLATING_CODES
         if stack.corosync is not None:
             hangs = reported.within(("RUN001",)) and reported.severity is Severity.ERROR
             blocks = blocks or hangs or reported.within(_PEER_CODES)
@@ -271,7 +273,7 @@ def resume_daemons(context: Context, stack: Stack, cluster: ClusterContext) -> R
                 f"let {process.full_name} continue",
                 "somebody may have suspended it on purpose",
                 "If nobody is debugging it:",
-                run_local(cluster, _CONTINUE).after_human_check(),  # not marked as safe to paste
+                run_local(cluster, _CONTINUE).after_human_check(),
                 cures=cures,
             )
 
@@ -308,26 +310,26 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
     name = cluster.uname(cluster.local)
     title = f"restart the cluster services on {name or 'this node'}"
     why = "the services on this node move or stop; if that fails, the node is fenced"
-    helpers = [peer for peer in cluster.peers if peer not in cluster.missing]
-    if not name or not helpers or not cluster.can_spare_a_node:
+    online_peers = [peer for peer in cluster.peers if peer not in cluster.missing]
+    if not name or not online_peers or not cluster.can_spare_a_node:
         yield context.procedure(
             title,
             why,
             "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
-            *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in helpers),
+            *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in online_peers),
             "If they do:",
             script(cluster, WhileStopped((cluster.local,), cluster.units)).for_human_only(),
             cures=cures,
         )
         return
-    helper = helpers[0]
+    tool_node = online_peers[0]
     members = [Require(Need.MEMBERS, cluster.nodes)] if cluster.all_are_members else []
     yield context.procedure(
         title,
         why,
-        f"{helper} must have a fence device for {name}:",
-        "$ " + remote(sh("stonith_admin --list {}", name), helper),
-        script(cluster, *members, drain_restart(cluster, cluster.local), tool_node=helper),
+        f"{tool_node} must have a fence device for {name}:",
+        "$ " + remote(sh("stonith_admin --list {}", name), tool_node),
+        script(cluster, *members, drain_restart(cluster, cluster.local), tool_node=tool_node),
         cures=cures,
     )
 

@@ -1,4 +1,4 @@
-"""Repairs and procedures for fencing, with SBD and its watchdog."""
+"""Plans to fence a node by hand, to set up fencing, and to make a host ignore its power button."""
 
 from __future__ import annotations
 
@@ -179,8 +179,6 @@ def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
     )
 
 
-# The next four planners never open a watchdog, write to an SBD disk or start sbd, which needs corosync.
-
 _MODULES_FILE = "/etc/modules-load.d/hadoctor-watchdog.conf"
 _SOFTDOG = b"# hadoctor:FEN023\nsoftdog\n"
 _START_SBD = "start sbd together with corosync"
@@ -196,7 +194,7 @@ def enable_sbd(
     disks: SbdDisks | Unknown,
     cluster: ClusterContext,
 ) -> Repairs:
-    cures = context.about(thing.unit("sbd"))  # the findings that this fixes
+    cures = context.about(thing.unit("sbd"))
     unit = services.get("sbd")
     if not cures or unit is None or not services.systemd:
         return
@@ -249,13 +247,13 @@ def raise_start_timeout(
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
     disk = None if isinstance(disks, Unknown) else disks.first_readable
-    wait = settings.sbd.delay(disk.msgwait if disk is not None else None)  # SBD_DELAY_START, in s
-    if not cures or not wait or not services.systemd:
+    start_delay = settings.sbd.delay(disk.msgwait if disk is not None else None)
+    if not cures or not start_delay or not services.systemd:
         return
     if not context.exists(SBD_DROP_IN):
         yield context.repair(
             "raise the start timeout of sbd above its start delay",
-            *and_reload(RELOAD, *context.new_file(SBD_DROP_IN, timeout_drop_in(wait))),
+            *and_reload(RELOAD, *context.new_file(SBD_DROP_IN, timeout_drop_in(start_delay))),
             cures=cures,
         )
 
@@ -378,11 +376,8 @@ def in_stored_cib(cluster: ClusterContext, *changes: SetProperty) -> Iterator[Ac
     yield Start(cluster.nodes, cluster.units)
 
 
-# These planners only raise SBD's timeouts. They first raise the timeouts with which Pacemaker and systemd
-# wait for SBD, so the cluster is safe after each step.
-
-_WATCHDOG = "SBD_WATCHDOG_TIMEOUT"
-_MARGIN = 20
+_WATCHDOG_SETTING = "SBD_WATCHDOG_TIMEOUT"
+_DEADTIME_MARGIN = 20
 """Seconds for Pacemaker to start after the delay: the default of dc-deadtime."""
 
 
@@ -415,24 +410,30 @@ def correct_headers(
             for disk in disks.usable
         ),
         *preparation,
-        *restart_all(cluster, *_rewrite(disks.usable, timeout, cluster)),
+        *restart_all(cluster, *_rewrite_headers(disks.usable, timeout, cluster)),
     )
-    owned = disks.usable == disks.disks and all(_is_private(disk, cluster) for disk in disks.disks)
+    are_disks_private = disks.usable == disks.disks and all(
+        _is_private(disk, cluster) for disk in disks.disks
+    )
     devices = (
-        [*_per_device(pacemaker, 2 * timeout, cluster)] if isinstance(pacemaker, Pacemaker) else []
+        [*_device_timeout_lines(pacemaker, 2 * timeout, cluster)]
+        if isinstance(pacemaker, Pacemaker)
+        else []
     )
     yield context.procedure(
         "correct the timeouts on the SBD disks",
         "it erases the disks and stops the cluster on all nodes",
         *devices,
         "Only if no other cluster uses these disks:",
-        rewrite.after_human_check()  # hadoctor may carry it out; with `for_human_only`, only a human may
-        if owned and isinstance(pacemaker, Pacemaker) and not devices
+        rewrite.after_human_check()
+        if are_disks_private and isinstance(pacemaker, Pacemaker) and not devices
         else rewrite.for_human_only(),
     )
 
 
-def _per_device(pacemaker: Pacemaker, msgwait: int, cluster: ClusterContext) -> Iterator[str]:
+def _device_timeout_lines(
+    pacemaker: Pacemaker, msgwait: int, cluster: ClusterContext
+) -> Iterator[str]:
     """Yields lines for a human to raise a fence device's own timeout, which a rollout may not change."""
     needed = -(-6 * msgwait // 5)  # a fifth more, rounded up
     for device in fence_devices(pacemaker):
@@ -448,7 +449,9 @@ def _is_private(disk: SbdDisk, cluster: ClusterContext) -> bool:
     return bool(disk.uuid and disk.slots) and {*(disk.slots or ())} <= slots
 
 
-def _rewrite(disks: tuple[SbdDisk, ...], timeout: int, cluster: ClusterContext) -> Iterator[Action]:
+def _rewrite_headers(
+    disks: tuple[SbdDisk, ...], timeout: int, cluster: ClusterContext
+) -> Iterator[Action]:
     """Yields actions that write new headers from one node, with a msgwait of twice the `timeout`."""
     for disk in disks:
         do, undo = (
@@ -469,7 +472,7 @@ def raise_sbd_setting(
 ) -> Repairs:
     """Raises SBD_WATCHDOG_TIMEOUT on a cluster without disks, or SBD_DELAY_START on one with disks."""
     old = settings.sbd
-    code, name = ("FEN054", "SBD_DELAY_START") if old.devices else ("FEN021", _WATCHDOG)
+    code, name = ("FEN054", "SBD_DELAY_START") if old.devices else ("FEN021", _WATCHDOG_SETTING)
     times, source = _wanted_seconds(context, code), old.source
     if not times or not cluster.nodes or context.world.read(source.name) != source.data:
         return
@@ -496,7 +499,11 @@ def align_timeouts(
     """Yields actions that give all nodes the longest SBD_WATCHDOG_TIMEOUT that one of them has."""
     timeout = max(sbd.watchdog_timeout for sbd in files.values()) // 1000
     installs = (
-        Install((node,), _path(sbd), TextEdit(sbd.source.data, _set_value(sbd, _WATCHDOG, timeout)))
+        Install(
+            (node,),
+            _path(sbd),
+            TextEdit(sbd.source.data, _set_value(sbd, _WATCHDOG_SETTING, timeout)),
+        )
         for node, sbd in sorted(files.items())
         if sbd.watchdog_timeout != 1000 * timeout
     )
@@ -535,22 +542,25 @@ def raise_properties(
 ) -> Repairs:
     """Raises the cluster properties with which Pacemaker does not wait long enough for SBD."""
     sbd, disk = settings.sbd, None if isinstance(disks, Unknown) else disks.first_readable
-    short = tuple(cure for cure in context.with_code("FEN006") if cure.finding.fix)
-    watchdog_seconds = sbd.watchdog_timeout // 1000 if short else 0
-    waits = [*_raise_timeouts(pacemaker, watchdog_seconds, disk.msgwait if disk else 0)]
+    too_short = tuple(cure for cure in context.with_code("FEN006") if cure.finding.fix)
+    watchdog_seconds = sbd.watchdog_timeout // 1000 if too_short else 0
+    raised_timeouts = [*_raise_timeouts(pacemaker, watchdog_seconds, disk.msgwait if disk else 0)]
     # A finding with data is about a device's own timeout.
     general = (low for low in context.with_code("FEN017") if low.finding.data is None)
-    cures = (*short, *general) if waits else ()
+    cures = (*too_short, *general) if raised_timeouts else ()
     if context.with_code("FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
-        waits += _raise_property(pacemaker, "dc-deadtime", delay + _MARGIN)
+        raised_timeouts += _raise_property(pacemaker, "dc-deadtime", delay + _DEADTIME_MARGIN)
         cures += context.with_code("FEN140")
-    if not cures or not cluster.nodes or (stack.pacemaker is None and not short):
+    if not cures or not cluster.nodes or (stack.pacemaker is None and not too_short):
         return
-    stored = stack.pacemaker is None
+    only_on_disk = stack.pacemaker is None
     yield context.procedure(
-        f"raise {' and '.join(wait.name for wait in waits)} for SBD",
+        f"raise {' and '.join(wait.name for wait in raised_timeouts)} for SBD",
         "it changes how long the cluster waits for a lost node",
-        script(cluster, *(in_stored_cib(cluster, *waits) if stored else waits)),
+        script(
+            cluster,
+            *(in_stored_cib(cluster, *raised_timeouts) if only_on_disk else raised_timeouts),
+        ),
         cures=cures,
     )
 
@@ -593,7 +603,7 @@ def _allow_delay(
 ) -> Iterator[Action]:
     """Yields actions that make systemd and the other node wait for a longer SBD_DELAY_START."""
     if isinstance(pacemaker, Pacemaker) and len(cluster.nodes) == 2:
-        yield from _raise_property(pacemaker, "dc-deadtime", delay + _MARGIN)
+        yield from _raise_property(pacemaker, "dc-deadtime", delay + _DEADTIME_MARGIN)
     unit = None if isinstance(services, Unknown) else services.get("sbd")
     if unit is not None and unit.start_seconds and unit.start_seconds <= delay:
         before = context.world.read(SBD_DROP_IN)

@@ -54,7 +54,9 @@ _LINK_CODES = ("FW001", "FW003", "FW004")
 _REBOOT_TITLE = "allow cluster traffic after a reboot, too"
 
 
-class FinalRule(NamedTuple):  # a blocking rule that no added rule can override
+class FinalRule(NamedTuple):
+    """A blocking rule that no added rule can override."""
+
     place: BlockingChain
     rule: FirewallRule
     why: str
@@ -107,7 +109,7 @@ def _unblock(
             passable += blocker.packets
             cured.append(blocker)
     openings = finder.openings(passable)
-    steps = [*_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
+    steps = [*_opening_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
     if steps:
         names = " and ".join(dict.fromkeys(new.place.rule_manager.tool for new in openings))
         # FW003 and FW004 report rules that miss these packets, so they are fixed once all packets pass.
@@ -118,9 +120,9 @@ def _unblock(
             cures=tuple(
                 hit for hit in context.findings if hit.finding.data in cured or hit.code in related
             ),
-            cuts_off=True,  # a mistake could cut the connection, so a timer can roll it back
+            cuts_off=True,
             risk=_risk(openings, steps),
-            settle=15.0,  # seconds for the findings (`cures`) to disappear
+            settle=15.0,
         )
     for rule, dropped in final.values():
         yield rule_procedure(
@@ -128,11 +130,11 @@ def _unblock(
         )
 
 
-def _risk(opened: list[AcceptRule], steps: list[Step]) -> str:
+def _risk(openings: list[AcceptRule], steps: list[Step]) -> str:
     written = any(isinstance(step, WriteFile) for step in steps)
     lasting = written or all(
         rule.permanent or (rule.place.rule_manager.tool == "firewalld" and rule.check_command)
-        for rule in opened
+        for rule in openings
     )
     return "" if lasting else "the rules are lost at the next reboot"
 
@@ -213,7 +215,7 @@ class _RuleFinder:
         return not isinstance(result, Unknown) and result.ok
 
 
-def _steps(opened: list[AcceptRule]) -> Iterator[Step]:
+def _opening_steps(opened: list[AcceptRule]) -> Iterator[Step]:
     for rule in opened:
         if rule.place.rule_manager.tool == "nft":
             yield NftRule(rule.place.table, rule.place.chain, rule.rule, rule.tag)
@@ -251,12 +253,12 @@ def open_at_boot(
         return
     boot_rules = boot.firewall.rules()
     finder = _RuleFinder(boot_rules, context.world, f"{TAG}:FW005")
-    closed = list(obstacles_after_reboot(network.rules, boot_rules, corosync, host))
-    wanted = [packet for blocker in closed for packet in blocker.packets]
+    blockers = list(obstacles_after_reboot(network.rules, boot_rules, corosync, host))
+    wanted = [packet for blocker in blockers for packet in blocker.packets]
     final = [rule for packet in wanted for rule in finder.final_rules(packet)]
     opened = [] if final else finder.openings(wanted)
     steps = list(boot_file_steps(opened, context.world, firewall, units))
-    cures = tuple(cure for cure in context.findings if cure.finding.data in closed)
+    cures = tuple(cure for cure in context.findings if cure.finding.data in blockers)
     if cures and steps and {step.path for step in steps} <= set(boot.files):
         names = " and ".join(step.path for step in steps)
         yield context.repair(f"{_REBOOT_TITLE} ({names})", *steps, cures=cures)
@@ -302,20 +304,23 @@ def boot_file_steps(
         return
     # For an active unit that is not enabled, the repair of FW005 enables it.
     loads = {unit.name for unit in units.units if unit.boots or unit.active}
-    for store in BOOT_FILES:
-        rules = [rule for rule in opened if _boot_tool(rule, firewall) == store.tool]
-        data = world.read(store.path)
-        if not rules or store.unit not in loads or isinstance(data, Unknown):
+    for boot_file in BOOT_FILES:
+        rules = [rule for rule in opened if _boot_tool(rule, firewall) == boot_file.tool]
+        data = world.read(boot_file.path)
+        if not rules or boot_file.unit not in loads or isinstance(data, Unknown):
             continue
         text = data.decode("latin-1")
         check: Argv
-        if store.tool == "nft":
-            after, check = _add_nft(text, rules, world, store.path), ("nft", "-c", "-f", FILE_ARG)
+        if boot_file.tool == "nft":
+            after, check = (
+                _add_nft(text, rules, world, boot_file.path),
+                ("nft", "-c", "-f", FILE_ARG),
+            )
         else:
             after = managers.add_iptables_rules(text, rules)
-            check = (f"{store.tool}-restore", "--test", FILE_ARG)
+            check = (f"{boot_file.tool}-restore", "--test", FILE_ARG)
         if after != text:
-            yield WriteFile(store.path, data, after.encode("latin-1"), check=check)
+            yield WriteFile(boot_file.path, data, after.encode("latin-1"), check=check)
 
 
 def _boot_tool(rule: AcceptRule, firewall: Firewall) -> str:
@@ -441,7 +446,7 @@ def check_uncertain_rules(
     if any(blocker.passage in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) for blocker in blockers):
         return
     for blocker in blockers:
-        if blocker.text:  # the text of the firewall rule, if one is to blame
+        if blocker.text:
             cures = tuple(cure for cure in context.findings if cure.finding.data == blocker)
             yield context.procedure(
                 f"check whether the firewall drops {blocker.description}",
@@ -476,13 +481,17 @@ def restrict_to_peers(
         if table and allowed:
             manager = manager_of(table, exposed.rule)
             by_service = _is_by_service(manager, units)
-            narrow = _allow_service if by_service else _allow_ports
+            allow_peers = _allow_service if by_service else _allow_ports
             numbers = {what.split("/")[1] for what in opened}
-            extra = () if by_service else extra_ports(exposed.rule.text, numbers)
-            removable = not extra or manager.tool == "nft"
-            removal = [*_remove_rule(manager, exposed.rule, extra, by_service)] if removable else []
+            other_ports = () if by_service else extra_ports(exposed.rule.text, numbers)
+            removable = not other_ports or manager.tool == "nft"
+            removal = (
+                [*_remove_rule(manager, exposed.rule, other_ports, by_service)] if removable else []
+            )
             note = (
-                [f"It also allows port {', '.join(extra)}. That does not change."] if extra else []
+                [f"It also allows port {', '.join(other_ports)}. That does not change."]
+                if other_ports
+                else []
             )
             cures = tuple(
                 cure for hit, (cure,) in context.with_data(ExposedPort) if hit.description in opened
@@ -495,8 +504,8 @@ def restrict_to_peers(
                 "Run this on every node. It allows the other nodes before it removes the old rule:"
                 if removal
                 else "Run this on every node. It allows the other nodes:",
-                "$ " + fail_fast(*narrow(table, exposed.rule, group_flows(allowed)), *removal),
-                *_next_steps(manager, extra, by_service),
+                "$ " + fail_fast(*allow_peers(table, exposed.rule, group_flows(allowed)), *removal),
+                *_next_steps(manager, other_ports, by_service),
                 cures=cures,
             )
 
@@ -551,11 +560,11 @@ def _allow_service(
 
 
 def _remove_rule(
-    manager: Manager, rule: FirewallRule, extra: tuple[str, ...], by_service: bool
+    manager: Manager, rule: FirewallRule, other_ports: tuple[str, ...], by_service: bool
 ) -> Iterator[Command]:
     """Removes the rule, or the cluster's ports from it; nothing if a human must choose."""
-    if manager.tool == "nft" and extra:
-        text = _PORTS.sub(f"dport {{ {', '.join(extra)} }}", rule.text, count=1)
+    if manager.tool == "nft" and other_ports:
+        text = _PORTS.sub(f"dport {{ {', '.join(other_ports)} }}", rule.text, count=1)
         yield sh("nft {}", f"replace rule {rule.place} handle {rule.number} {text}")
     elif manager.tool == "nft":
         yield sh("nft delete rule {} handle {}", rule.place.split(" ", 2), rule.number)
@@ -569,7 +578,7 @@ def _remove_rule(
         yield sh("{} -t {} -D {}", manager.tool, name, split_words(rule.text)[1:])
 
 
-def _next_steps(manager: Manager, extra: tuple[str, ...], by_service: bool) -> Iterator[str]:
+def _next_steps(manager: Manager, other_ports: tuple[str, ...], by_service: bool) -> Iterator[str]:
     if by_service:
         yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."
     elif manager.tool == "ufw":
@@ -577,8 +586,8 @@ def _next_steps(manager: Manager, extra: tuple[str, ...], by_service: bool) -> I
     elif manager.tool == "firewalld":
         remove = sh("firewall-cmd --permanent {} --remove-port=PORT/udp", manager.scope or [])
         yield f"Then remove the rule: {remove}; firewall-cmd --reload"
-    elif extra and manager.tool != "nft":
-        yield f"Then replace the rule with one that only allows port {', '.join(extra)}."
+    elif other_ports and manager.tool != "nft":
+        yield f"Then replace the rule with one that only allows port {', '.join(other_ports)}."
     if manager.tool not in ("ufw", "firewalld"):
         yield _AT_BOOT
 

@@ -1,4 +1,4 @@
-"""Repairs of the host: permissions, folders, disk space, kernel settings and /etc/hosts."""
+"""Corrects the addresses of the nodes in /etc/hosts."""
 
 from __future__ import annotations
 
@@ -51,14 +51,14 @@ FOLDERS = {
     AGENT_STATE_FOLDER: Access(0o1755),
 }
 DIR_ACCESS = Access(0o755)
-_UNWRITABLE = ("SYS017", "SYS018", "SYS019")
+_UNWRITABLE_CODES = ("SYS017", "SYS018", "SYS019")
 _ACCOUNT = frozenset(("user hacluster", "group haclient"))
 _APT_FILE = "/etc/apt/apt.conf.d/52hadoctor-cluster"
 _JOURNALD = "/etc/systemd/journald.conf.d"
 _PERSISTENT = b"# hadoctor:SYS008\n[Journal]\nStorage=persistent\n"
 _RESTART_JOURNALD = ("systemctl", "restart", "systemd-journald.service")
 HOSTNAME = "/etc/hostname"
-_EXCLUDE = "exclude the cluster's packages from automatic upgrades"
+_EXCLUDE_TITLE = "exclude the cluster's packages from automatic upgrades"
 
 
 @repairs("SYS008")
@@ -76,12 +76,14 @@ def restore_folders(context: Context, files: ClusterFiles, identity: Identity | 
     if absent and steps:
         names = ", ".join(step.path for step in steps)
         yield context.repair(f"create {names} with the package's permissions", *steps, cures=absent)
-    for state in (*files.files, *([files.shared] if files.shared else ())):  # /dev/shm
-        cures = tuple(hit for hit in context.about(file(state.path)) if hit.code in _UNWRITABLE)
+    for state in (*files.files, *([files.shared] if files.shared else ())):
+        cures = tuple(
+            hit for hit in context.about(file(state.path)) if hit.code in _UNWRITABLE_CODES
+        )
         after = _packaged_access(state)
         if cures and after is not None:
             title = f"allow Pacemaker to write to {state.path}"
-            yield context.repair(title, *_access_steps(state, after), cures=cures)
+            yield context.repair(title, *access_steps(state, after), cures=cures)
 
 
 def _packaged_access(state: FileState) -> Access | None:
@@ -94,12 +96,12 @@ def _packaged_access(state: FileState) -> Access | None:
 
 def _create_account(context: Context, identity: Identity | Unknown) -> Repairs:
     """Plans to create Pacemaker's user and group. The new IDs may differ from those of its files."""
-    cures = context.with_code("SYS016")  # the findings that this fixes
+    cures = context.with_code("SYS016")
     if cures:
         yield context.procedure(
             "create Pacemaker's user and group",
             "hadoctor does not create users",
-            *distribution_lines(identity, lambda row: row.create_account),
+            *distribution_lines(identity, lambda distribution: distribution.create_account),
             "$ getent passwd hacluster; getent group haclient",
             f"$ chown -R hacluster:haclient {STATE_DIR} /var/log/pacemaker",
             "$ test ! -e /etc/pacemaker/authkey || chgrp haclient /etc/pacemaker /etc/pacemaker/authkey",
@@ -108,11 +110,11 @@ def _create_account(context: Context, identity: Identity | Unknown) -> Repairs:
         )
 
 
-_SHARED_MEMORY = (
+_FREE_SHARED_MEMORY_LINES = (
     "Never delete the files qb-*, which the cluster's daemons use. The largest others:",
     "$ ls -lS /dev/shm | grep -v qb- | head",
 )
-_LOGS = (
+_FREE_LOGS_LINES = (
     "Old logs are usually safe to delete, the cluster's files in /var/lib never are:",
     "  journalctl --vacuum-size=200M",
 )
@@ -132,7 +134,7 @@ def free_disk_space(context: Context, storage: Storage) -> Repairs:
                 "hadoctor cannot know which files can be deleted",
                 sh("$ df -h -- {0}; df -i -- {0}", mount),
                 sh("$ du -xh --max-depth=3 -- {} | sort -h | tail -n 20", mount),
-                *(_SHARED_MEMORY if mount == "/dev/shm" else _LOGS),
+                *(_FREE_SHARED_MEMORY_LINES if mount == "/dev/shm" else _FREE_LOGS_LINES),
                 cures=cures,
             )
         read_only = tuple(hit for hit in context.about(file(space.path)) if hit.code == "SYS012")
@@ -174,10 +176,10 @@ def hold_packages(context: Context, upgrades: Upgrades, cluster: ClusterContext)
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
     text = f"// hadoctor:SYS005\nUnattended-Upgrade::Package-Blacklist {{ {names} }};\n"
     if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT_FILE):
-        yield context.repair(_EXCLUDE, WriteFile(_APT_FILE, None, text.encode()), risk=risk)
+        yield context.repair(_EXCLUDE_TITLE, WriteFile(_APT_FILE, None, text.encode()), risk=risk)
     else:
         yield context.procedure(
-            _EXCLUDE,
+            _EXCLUDE_TITLE,
             f"{_APT_FILE} already exists"
             if upgrades.program == UNATTENDED_UPGRADES.program
             else f"hadoctor does not change the settings of {upgrades.program}",
@@ -244,9 +246,9 @@ KEY_FOLDER_ACCESS = Access(0o755)
 
 @repairs("SEC003")
 def restrict_key(context: Context, key: Authkey) -> Repairs:
-    steps = list(_access_steps(key.file, AUTHKEY_ACCESS))
+    steps = list(access_steps(key.file, AUTHKEY_ACCESS))
     if key.folder is not None and (key.folder.owner != "root" or key.folder.mode & 0o002):
-        steps += _access_steps(key.folder, KEY_FOLDER_ACCESS)
+        steps += access_steps(key.folder, KEY_FOLDER_ACCESS)
     yield context.repair(f"restrict {key.file.path} to root", *steps)
 
 
@@ -276,7 +278,7 @@ def chmod_exec(world: World, path: str) -> Iterator[Command]:
         yield sh("chmod 755 -- {}", path)
 
 
-def _access_steps(state: FileState, wanted: Access) -> Iterator[SetAccess]:
+def access_steps(state: FileState, wanted: Access) -> Iterator[SetAccess]:
     before = Access(state.mode, state.owner, state.group)
     if before != wanted:
         yield SetAccess(state.path, before, wanted)
@@ -334,7 +336,7 @@ def restrict_writers(context: Context, files: ClusterFiles) -> Repairs:
             shared = state.path.startswith("/var/")
             title = "stop other users from changing" if shared else "allow only root to change"
             yield context.repair(
-                f"{title} {state.path}", *_access_steps(state, _safe_access(state)), cures=cures
+                f"{title} {state.path}", *access_steps(state, _safe_access(state)), cures=cures
             )
 
 
@@ -380,7 +382,7 @@ def repair_remote_key(context: Context, files: ClusterFiles, cluster: ClusterCon
     state = files.get(path)
     if state is not None:
         title = f"allow only root and the group haclient to read {path}"
-        yield context.repair(title, *_access_steps(state, REMOTE_KEY_ACCESS))
+        yield context.repair(title, *access_steps(state, REMOTE_KEY_ACCESS))
         return
     folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
     copy, download = send(cluster.peers, path, "640"), fetch(cluster.peers, path, path, mode="640")
@@ -489,8 +491,8 @@ def correct_hosts_file(
         findings, corosync, CorrectAddresses(corosync, hosts, interfaces, cmap, local)
     )
     state = context.world.stat(HOSTS)
-    link = not isinstance(state, Unknown) and state.kind == "link"
-    after = hosts.source.text if link else edit.text(hosts.source.text)
+    is_link = not isinstance(state, Unknown) and state.kind == "link"
+    after = hosts.source.text if is_link else edit.corrected(hosts.source.text)
     cured = tuple(edit.cured(Hosts(Source(HOSTS, after.encode("latin-1")))))
     if after != hosts.source.text and cured:
         managed = "cloud-init" in hosts.source.text or "manage_etc_hosts" in hosts.source.text
@@ -498,7 +500,7 @@ def correct_hosts_file(
             f"correct the addresses of the nodes in {HOSTS}",
             WriteFile(HOSTS, data, after.encode("latin-1")),
             cures=cured,
-            cuts_off=True,  # a mistake could cut the connection, so a timer can roll it back
+            cuts_off=True,
             risk=_HOSTS_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
         )
     unfixed = tuple(item for item in findings if item not in cured and edit.node_names((item,)))
@@ -520,7 +522,9 @@ def correct_hosts_file(
         needed = edit.node_names(missing)
         yield context.procedure(
             f"add the addresses of the nodes to {HOSTS}",
-            f"{HOSTS} is a symbolic link" if link else "hadoctor cannot know the right addresses",
+            f"{HOSTS} is a symbolic link"
+            if is_link
+            else "hadoctor cannot know the right addresses",
             f"{HOSTS} needs these lines on every node, with the node's address on that link:",
             *edit.lines(needed),
             *(sh("$ getent ahosts -- {}", name) for name in needed),
@@ -538,17 +542,19 @@ def _wrong_hosts(reported: Reported) -> WrongHosts:
 
 
 class _HostsEdit:
+    """Edits the text of /etc/hosts so that the names in some findings get their right addresses."""
+
     def __init__(
-        self, cures: tuple[Reported, ...], corosync: Corosync, known: CorrectAddresses
+        self, cures: tuple[Reported, ...], corosync: Corosync, correct: CorrectAddresses
     ) -> None:
         self._findings = tuple(item for item in cures if not _is_undecidable_conflict(item))
         self._corosync = corosync
-        self._known = known
+        self._correct = correct
         # For each name of a node: the node, and its right address if that is known.
         self._names = {
             name: (node, address)
             for node in corosync.nodes
-            for name, address in known.of(node).items()
+            for name, address in correct.of(node).items()
         }
         self._tag = f"hadoctor:{cures[0].code}"
 
@@ -561,36 +567,41 @@ class _HostsEdit:
             yield f"  {self._names[name][1] or 'ADDRESS'} {name}"
 
     def claims(self, name: str, hosts: Hosts) -> Iterator[tuple[str, str]]:
+        """Yields each address that /etc/hosts or corosync.conf gives a name, with the path of that file."""
         node, _ = self._names[name]
         yield from ((str(line.literal), HOSTS) for line in hosts.mappings(name))
         yield from (
             (entry.text, CONF) for entry in node.addresses.values() if not is_host_name(entry)
         )
 
-    def text(self, text: str) -> str:
+    def corrected(self, text: str) -> str:
         gone: list[HostsPair] = []
         added: list[HostsPair] = []
         reported = self.node_names(self._findings)
-        for name, (node, right) in self._names.items():
-            if right is None:
+        for name, (node, right_address) in self._names.items():
+            if right_address is None:
                 continue
-            entries = [(line.address.text, line.literal) for line in self._known.mappings(name)]
-            wrong = [entry for entry in entries if self._is_wrong(name, node, entry[1], right)]
+            entries = [(line.address.text, line.literal) for line in self._correct.mappings(name)]
+            wrong = [
+                entry for entry in entries if self._is_wrong(name, node, entry[1], right_address)
+            ]
             forms = {form: None for bad in wrong for form in host_name_forms(text, (bad[0], name))}
             # A short name stays on one line with the full name, as the host takes its domain from that line.
             shorter = [form for form in forms if name.lower().startswith(f"{form.lower()}.")]
             gone += [(bad[0], form) for bad in wrong for form in (name, *shorter)]
             needed = name in reported or wrong or name in self._link_names()
             # Also add a line if a short form of the name would otherwise no longer resolve.
-            present = any(entry not in wrong and entry[1] == right for entry in entries)
-            if needed and not (present and all(self._maps_to(form, right) for form in shorter)):
+            present = any(entry not in wrong and entry[1] == right_address for entry in entries)
+            if needed and not (
+                present and all(self._maps_to(form, right_address) for form in shorter)
+            ):
                 others = [form for form in forms if form.lower() != name.lower()]
                 longer = [form for form in others if form not in shorter]
-                added.append((str(right), " ".join((*longer, name, *shorter))))
+                added.append((str(right_address), " ".join((*longer, name, *shorter))))
         return add_hosts_lines(remove_host_names(text, gone, self._tag), added, self._tag)
 
     def _maps_to(self, name: str, address: Literal) -> bool:
-        return any(line.literal == address for line in self._known.mappings(name))
+        return any(line.literal == address for line in self._correct.mappings(name))
 
     def _link_names(self) -> set[str]:
         nodes = self._corosync.nodes
@@ -598,15 +609,17 @@ class _HostsEdit:
             entry.text for node in nodes for entry in node.addresses.values() if is_host_name(entry)
         }
 
-    def _is_wrong(self, name: str, node: NodelistNode, literal: Literal, right: Literal) -> bool:
-        if literal.loopback or self._known.is_ruled_out(node, literal):
+    def _is_wrong(
+        self, name: str, node: NodelistNode, literal: Literal, right_address: Literal
+    ) -> bool:
+        if literal.loopback or self._correct.is_ruled_out(node, literal):
             return True
-        owners = self._known.owners().get(literal)
+        owners = self._correct.owners().get(literal)
         if owners and node.position not in owners:
             return True
         faults = (_wrong_hosts(reported) for reported in self._findings)
         twice = any(fault.twice and name in fault.names for fault in faults)  # two addresses
-        return twice and literal.family == right.family and literal != right
+        return twice and literal.family == right_address.family and literal != right_address
 
     def cured(self, hosts: Hosts) -> Iterator[Reported]:
         families = self._corosync.families
@@ -625,6 +638,8 @@ class _HostsEdit:
                 yield reported
 
     def _is_correct(self, hosts: Hosts, name: str) -> bool:
-        node, right = self._names[name]
+        node, right_address = self._names[name]
         ips = [line.literal for line in hosts.mappings(name)]
-        return right in ips and not any(self._is_wrong(name, node, ip, right) for ip in ips)
+        return right_address in ips and not any(
+            self._is_wrong(name, node, ip, right_address) for ip in ips
+        )

@@ -54,7 +54,7 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
 
 @repairs("NET017")
 def make_addresses_static(context: Context) -> Repairs:
-    for local, cures in context.by_data(HostAddress):  # an address, and the findings about it
+    for local, cures in context.by_data(HostAddress):
         device = local.interface
         address = f"{local.literal}/{local.length}"
         yield context.procedure(
@@ -135,7 +135,7 @@ def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[Part]:
     exists = Expect(nodes, ("ip", family, "route", "show", route.peer), " ".join(words))
     delete = Execute(nodes, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
     yield "If it is a route for this address alone:"
-    yield script(cluster, exists, delete).after_human_check()  # hadoctor can check that and run it
+    yield script(cluster, exists, delete).after_human_check()
 
 
 @repairs("NET024")
@@ -217,7 +217,7 @@ def _remove_address(local: HostAddress, corosync: Corosync, cluster: ClusterCont
         (cluster.local,), ("ip", "address", "del", *address), ("ip", "address", "replace", *address)
     )
     if not owners:
-        return script(cluster, remove).for_human_only()  # only printed, for a human to decide
+        return script(cluster, remove).for_human_only()
     check = Expect(owners, ("ip", "-oneline", "address", "show", "to", text), f"{text}/")
     return script(cluster, check, remove).after_human_check()
 

@@ -1,4 +1,4 @@
-"""Procedures for missing nodes and for the quorum device."""
+"""Plans to find out why nodes are missing, and how to continue without them."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
 _FIX_CLUSTER_HINT = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
-_TIMEOUT = 5
+_SSH_TIMEOUT = 5
 """The ssh timeout in seconds. Without it, ssh would wait two minutes for an unreachable node."""
 
 
@@ -40,7 +40,7 @@ def find_missing_nodes(
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
 ) -> Repairs:
-    cures = context.with_code(*_MISSING_CODES)  # the findings that the procedure fixes
+    cures = context.with_code(*_MISSING_CODES)
     local_cause = any(
         item.severity is Severity.ERROR and item.code.startswith(_LOCAL_CAUSE_CODES)
         for item in context.related
@@ -57,21 +57,25 @@ def find_missing_nodes(
             cures=cures,
         )
         return
-    paths = [] if isinstance(routes, Unknown) else [*_peer_routes(running, cluster, routes)]
+    peer_routes = [] if isinstance(routes, Unknown) else [*_peer_routes(running, cluster, routes)]
     misresolved = {
         name
         for reported in context.related
         if isinstance(reported.finding.data, WrongHosts)
         for name in reported.finding.data.names
     }
-    dead = [name for name in _dead_nodes(running, cluster, links, paths) if name not in misresolved]
+    dead = [
+        name
+        for name in _dead_nodes(running, cluster, links, peer_routes)
+        if name not in misresolved
+    ]
     yield context.procedure(
         f"find out why {' and '.join(cluster.missing)}"
         f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # Only one node and one link are shown, so that the procedure fits on a screen.
         *_inspect_lines(cluster.missing[0], corosync),
-        *(_link_test_lines(paths[0], corosync) if paths else ()),
+        *(_link_test_lines(peer_routes[0], corosync) if peer_routes else ()),
         *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
         *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
         cures=cures,
@@ -81,16 +85,18 @@ def find_missing_nodes(
 def _compare_lines(name: str, corosync: Corosync) -> Iterator[str]:
     key = corosync.text("totem.keyfile") or AUTHKEY
     yield "Compare the files. These commands print nothing if they are the same:"
-    yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_TIMEOUT), CONF)
+    yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_SSH_TIMEOUT), CONF)
     if corosync.crypto.on:
-        yield sh("$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_TIMEOUT), key)
+        yield sh(
+            "$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_SSH_TIMEOUT), key
+        )
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
 def _inspect_lines(name: str, corosync: Corosync) -> Iterator[str]:
     yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
     yield "$ " + remote(
-        sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_TIMEOUT
+        sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_SSH_TIMEOUT
     )
     yield from _compare_lines(name, corosync)
     yield "Compare everything else:"

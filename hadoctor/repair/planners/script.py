@@ -104,7 +104,7 @@ def _all_lines(writer: ShellWriter, actions: Sequence[Action]) -> Iterator[str]:
     if writer.by_pcsd:
         yield "pcsd must run on all nodes, and know them (pcs host auth)."
     if files:
-        yield _preparation(files, required)
+        yield _preparation_heading(files, required)
         yield "$ " + fail_fast(
             *variable,
             sh("rm -f -- {}", [new_path(file) for file in files]),
@@ -122,7 +122,7 @@ def _join_commands(commands: list[Command]) -> Command:
     return fail_fast(*commands) if commands[1:] else commands[0]
 
 
-def _preparation(files: list[Install], required: list[Require]) -> str:
+def _preparation_heading(files: list[Install], required: list[Require]) -> str:
     reasons = [STOPS_IF[condition.need] for condition in required]
     if any(isinstance(file.content, TextEdit) and file.nodes[1:] for file in files):
         reasons.append("the nodes have different files")
@@ -219,7 +219,7 @@ def _shell_path(file: Install) -> str:
     return sh("$f") if file.path == CONF else file.path
 
 
-def _mode(file: Install) -> str:
+def _octal_mode(file: Install) -> str:
     return f"{file.access.mode:o}"
 
 
@@ -289,11 +289,14 @@ class ShellWriter(NamedTuple):
             if content.before is None:
                 lines = content.after.decode().splitlines()
                 return sh(
-                    r"printf '%s\n' {} | install -D -m {} /dev/stdin {}", lines, _mode(file), new
+                    r"printf '%s\n' {} | install -D -m {} /dev/stdin {}",
+                    lines,
+                    _octal_mode(file),
+                    new,
                 )
             return sh("{} > {}", sed(content.before, content.after, _shell_path(file)), new)
         if isinstance(content, PeerCopy):
-            copy = fetch(content.sources, file.path, f"{file.path}.new", mode=_mode(file))
+            copy = fetch(content.sources, file.path, f"{file.path}.new", mode=_octal_mode(file))
             return on_each(content.sources, sh("{} && {} && break", remote(_PIDOF), copy))
         return sh("corosync-keygen -k {}", new)
 
@@ -304,7 +307,7 @@ class ShellWriter(NamedTuple):
         others = [node for node in file.nodes if node != self.cluster.local]
         if others and not self.by_pcsd:
             plain = sh("scp {0} {1}:{0}", new, scp_host(others))
-            copy = plain if file.path == CONF else send(others, new, _mode(file))
+            copy = plain if file.path == CONF else send(others, new, _octal_mode(file))
             yield on_each(others, copy, *map(remote, check))
 
     def _action_commands(self, action: Action) -> Iterator[Command]:
@@ -449,11 +452,11 @@ def _or_fail(why: str) -> Command:
 
 
 def _wait(condition: Command, goal: str) -> Command:
-    late = sh("((SECONDS<{})) || { echo {}; exit 1; }", _TIMEOUT, f"timed out waiting for {goal}")
-    return sh("(SECONDS=0; until {}; do {}; sleep 1; done)", condition, late)
+    fail_if_late = sh(
+        "((SECONDS<{})) || { echo {}; exit 1; }", _TIMEOUT, f"timed out waiting for {goal}"
+    )
+    return sh("(SECONDS=0; until {}; do {}; sleep 1; done)", condition, fail_if_late)
 
-
-# Commands that reach other nodes. The remote shell parses such a command again, so it is quoted twice.
 
 LOOP_NODE = sh("$node")
 _EMPTY = sh("")

@@ -43,12 +43,12 @@ _SETTINGS = {
     "MemoryMax": "MemoryMax|MemoryLimit",
 }
 """The systemd settings that can be restored, each with a regex for the names that set it in a file."""
-_TAG = "# hadoctor:SYS007 "  # put before a line to comment it out
+_COMMENT_OUT = "# hadoctor:SYS007 "  # put before a line to comment it out
 
 
 @repairs("SYS003")
 def enable_cluster(context: Context, services: Services, cluster: ClusterContext) -> Repairs:
-    masked = context.about(unit_of("corosync"))  # findings; `cures` are those that a repair fixes
+    masked = context.about(unit_of("corosync"))
     if masked:
         yield _unmask(context, "corosync", masked, cluster, start=False)
     for name in ("pacemaker", "corosync-qdevice"):
@@ -213,9 +213,9 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
         ]
         if not settings:
             continue
-        cures, words = tuple(cure for cure, _ in settings), [name for _, name in settings]
-        steps = list(_comment_out(context, service.drop_ins, words))
-        title = f"restore the package's {' and '.join(words)} for {service.name}.service"
+        cures, setting_names = tuple(cure for cure, _ in settings), [name for _, name in settings]
+        steps = list(_comment_out(context, service.drop_ins, setting_names))
+        title = f"restore the package's {' and '.join(setting_names)} for {service.name}.service"
         if steps and not service.stale and not service.path.startswith("/etc/"):
             yield context.repair(
                 title,
@@ -224,13 +224,18 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
                 disruption=Disruption.RELOAD,
                 risk=INTENTIONAL,
             )
-        elif not service.stale:  # stale: systemd has not yet reloaded the changed unit files
+        elif not service.stale:
             yield context.procedure(
                 title,
                 "hadoctor does not change the file that sets it",
                 sh("$ systemctl cat -- {}.service", service.name),
                 *(
-                    sh("$ {} -- {}    # {} as in the package", EDITOR, path, ", ".join(words))
+                    sh(
+                        "$ {} -- {}    # {} as in the package",
+                        EDITOR,
+                        path,
+                        ", ".join(setting_names),
+                    )
                     for path in (service.path, *service.drop_ins)
                     if path in service.drop_ins or path.startswith(("/etc/", "/run/"))
                 ),
@@ -243,14 +248,16 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
             )
 
 
-def _comment_out(context: Context, paths: tuple[str, ...], words: list[str]) -> Iterator[WriteFile]:
-    names = "|".join(_SETTINGS[word] for word in words if word in _SETTINGS)
+def _comment_out(
+    context: Context, paths: tuple[str, ...], setting_names: list[str]
+) -> Iterator[WriteFile]:
+    names = "|".join(_SETTINGS[word] for word in setting_names if word in _SETTINGS)
     line = re.compile(rf"(?m)^([ \t]*(?:{names})[ \t]*=.*)$")
     for path in paths:
         data = context.world.read(path) if path.startswith("/etc/systemd/system/") else Unknown("")
         if isinstance(data, Unknown) or not names:
             continue
-        after = line.sub(rf"{_TAG}\1", data.decode("latin-1")).encode("latin-1")
+        after = line.sub(rf"{_COMMENT_OUT}\1", data.decode("latin-1")).encode("latin-1")
         if after != data:
             yield WriteFile(path, data, after)
 

@@ -1,4 +1,4 @@
-"""The cluster context that procedures need: the nodes, their services and the installed programs."""
+"""Describes the cluster for planners: its nodes, their services, and the installed programs."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
-"""Steps with systemctl, and the states of units. An undo restores the exact links of a unit,
-including those that are not in its [Install] section. A `harmless` undo works even if its step failed."""
+"""Builds steps with systemctl, and reads the states of units. An undo restores the exact links of a
+unit, including those that are not in its [Install] section."""
 
 import re
 from collections.abc import Iterator
@@ -43,10 +43,16 @@ class UnitState(NamedTuple):
 
 
 def enable(unit: str) -> Run:
-    # Run takes the command, its undo, a test for "already done", and the files and link folders it changes.
-    state = ("systemctl", "is-enabled", "--quiet", unit)
+    is_enabled = ("systemctl", "is-enabled", "--quiet", unit)
     undo = ("systemctl", "disable", unit)
-    return Run(("systemctl", "enable", unit), undo, state, (), LINK_FOLDERS, 60.0, harmless=True)
+    return Run(
+        ("systemctl", "enable", unit),
+        undo,
+        done=is_enabled,
+        links=LINK_FOLDERS,
+        limit=60.0,
+        harmless=True,
+    )
 
 
 def disable(unit: str, *, runtime: bool = False) -> Run:
@@ -54,7 +60,7 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
     words = ("--runtime", unit) if runtime else (unit,)
     links = ("/run/systemd/system",) if runtime else LINK_FOLDERS
     undo = ("systemctl", "enable", *words)
-    return Run(("systemctl", "disable", *words), undo, (), (), links, 60.0, harmless=True)
+    return Run(("systemctl", "disable", *words), undo, links=links, limit=60.0, harmless=True)
 
 
 def also_units(world: World, *units: str) -> Iterator[str]:

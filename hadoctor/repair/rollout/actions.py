@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from hadoctor.command import is_host, sh
 from hadoctor.facts.serialize import load
+from hadoctor.facts.stored_names import stored_fields
 from hadoctor.facts.wire import decode, encode
 from hadoctor.model.distributions import settings_files
 from hadoctor.repair.rollout.store import RUN_ID
@@ -239,11 +240,9 @@ class _UndoGroup(NamedTuple):
         return self.changes[::-1] + last
 
 
-# The allowlist for rollouts. It also applies to the stored record of a run, as a node could forge that.
-
 COROSYNC, DEVICE, PACEMAKER = UNITS = ("corosync", "corosync-qdevice", "pacemaker")
 TEXT_FILES = (CONF, *settings_files("sbd"), SBD_DROP_IN)
-_KEY = re.compile(r"/etc/corosync/[\w.-]*key[\w.-]*", re.ASCII)
+_KEY_PATH = re.compile(r"/etc/corosync/[\w.-]*key[\w.-]*", re.ASCII)
 _CHECKS = (
     (),
     ("corosync", "-t", "-c", FILE_ARG),
@@ -253,7 +252,7 @@ _PROPERTY = r"(?:stonith|fencing)-(?:watchdog-)?timeout|dc-deadtime"
 _VALUE = re.compile(r"[\w.+ -]{0,40}", re.ASCII)
 _DISK = r"/dev/[\w/:.+@#=-]{1,200}"
 _ADDRESS = r"[\da-f.:]{2,45}"
-_DEVICE = r"dev \w[\w.-]{0,14}"
+_INTERFACE = r"dev \w[\w.-]{0,14}"
 _QUERIES = (
     rf"sbd -d {_DISK} dump",
     rf"ip (-[46] route show|-oneline address show to) {_ADDRESS}",
@@ -262,10 +261,10 @@ _QUERIES = (
 _COMMANDS = (
     r"corosync-quorumtool -e \d{1,5}",
     rf"sbd( -d {_DISK}){{1,3}}( -[1-4] \d{{1,5}}){{0,4}} create",
-    rf"ip link set {_DEVICE} (up|down|arp on|arp off)",
-    rf"ip address (del|replace) {_ADDRESS}/\d{{1,3}} {_DEVICE}",
-    rf"ip route (del|replace) (blackhole {_ADDRESS}|{_ADDRESS} {_DEVICE})",
-    rf"ip neigh (del|replace) {_ADDRESS} {_DEVICE}( lladdr {_ADDRESS} nud permanent)?",
+    rf"ip link set {_INTERFACE} (up|down|arp on|arp off)",
+    rf"ip address (del|replace) {_ADDRESS}/\d{{1,3}} {_INTERFACE}",
+    rf"ip route (del|replace) (blackhole {_ADDRESS}|{_ADDRESS} {_INTERFACE})",
+    rf"ip neigh (del|replace) {_ADDRESS} {_INTERFACE}( lladdr {_ADDRESS} nud permanent)?",
     r"systemctl kill --signal=CONT pacemaker",
     r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))",
     r"mkdir -p /etc/systemd/system/sbd\.service\.d",
@@ -274,6 +273,7 @@ _COMMANDS = (
 
 
 def violations(rollout: Rollout) -> Iterator[str]:
+    """Yields each thing in a rollout that hadoctor must not do."""
     for name in rollout.nodes:
         if not is_host(name):
             yield f"{name!a:.80} is not a host name"
@@ -320,7 +320,7 @@ def _check_action(action: Action) -> Iterator[str]:
 def _check_install(action: Install) -> Iterator[str]:
     content, is_text = action.content, action.path in TEXT_FILES
     if isinstance(content, NewKey if is_text else TextEdit) or not (  # wrong kind of content
-        is_text or _KEY.fullmatch(action.path)
+        is_text or _KEY_PATH.fullmatch(action.path)
     ):
         yield f"hadoctor does not write {action.path!a:.200}"
     if action.check not in _CHECKS:
@@ -406,7 +406,7 @@ class RunOutcome(NamedTuple):
 
 
 def encode_record(run: RolloutRun) -> bytes:
-    return encode({"format": ROLLOUT.mark, **run._asdict()})
+    return encode({"format": ROLLOUT.mark, **stored_fields(run)})
 
 
 def read_record(identity: str, data: bytes) -> RolloutRun:
@@ -442,7 +442,9 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
             except ValueError as error:
                 why = f"the record on {node} cannot be used: {error}"
         if not copies:
-            yield RolloutRun(identity, "", _EMPTY, {}, state=RunState.STUCK, why=why, doubt=why)
+            yield RolloutRun(
+                identity, "", _EMPTY_ROLLOUT, {}, state=RunState.STUCK, why=why, doubt=why
+            )
             continue
         run = max(copies.values(), key=lambda copy: (_STATE_RANKS.get(copy.state, 0), copy.serial))
         run = run._replace(serial=max(copy.serial for copy in copies.values()))
@@ -462,4 +464,4 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
 _STATE_RANKS = {RunState.UNDOING: 1, RunState.STUCK: 1, RunState.DONE: 2, RunState.UNDONE: 3}
 """The copy with the highest rank wins. Undoing ranks below DONE, so one node cannot reopen a finished run: an
 undo only begins when all nodes have stored UNDOING."""
-_EMPTY = Rollout((), (), Disruption.NONE)
+_EMPTY_ROLLOUT = Rollout((), (), Disruption.NONE)

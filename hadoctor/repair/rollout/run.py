@@ -1,8 +1,7 @@
 """Carries out a rollout, resumes it, or undoes it.
 
-At the first error, a run rolls back. If a node is lost, that is impossible: the run then restarts what it has
-stopped, as far as that fences nobody, and stays unfinished (`run.is_unfinished`), to be resumed or undone
-later. `run.held` has the tasks whose stop, standby or maintenance mode may still be in effect."""
+At the first error, a run rolls back. If a node is lost, that is impossible: the run then restarts what
+it has stopped, as far as that fences nobody, and stays unfinished, to be resumed or undone later."""
 
 from __future__ import annotations
 
@@ -111,26 +110,30 @@ def resume(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Noti
 def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     """Lets the gate predict the undo of a run, as it does for a new run. Raises RefusedError."""
     refuse_any(filter(None, [_why_blocked(run, sessions)]))
-    judge, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
+    gate_now, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
     if run.is_unfinished:
-        return judge.predict_remainder(run._replace(state=RunState.UNDOING))._replace(objections=())
-    refuse_any((*_unfinished_runs(sessions), *judge.status.lost.values()))
+        return gate_now.predict_remainder(run._replace(state=RunState.UNDOING))._replace(
+            objections=()
+        )
+    refuse_any((*_unfinished_runs(sessions), *gate_now.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")
-    acting = (*judge.status.running(PACEMAKER), *judge.status.running(SBD))
-    if not run.quorate and any(judge.status.nodes[name].quorate for name in acting):
+    with_pacemaker_or_sbd = (*gate_now.status.running(PACEMAKER), *gate_now.status.running(SBD))
+    if not run.quorate and any(
+        gate_now.status.nodes[name].quorate for name in with_pacemaker_or_sbd
+    ):
         raise RefusedError("the cluster had no quorum before, and would stop its services again")
     for number, action, _ in all_tasks(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
-    return judge.whole_run(tasks, run.identity)
+    return gate_now.whole_run(tasks, run.identity)
 
 
 def undo_run(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
     """Undoes a run whose undo has just passed the gate."""
     runner = TaskRunner(run, sessions, accepted, notify)
     try:
-        runner.save(needed=not run.is_unfinished, state=RunState.UNDOING)
+        runner.save(must_succeed=not run.is_unfinished, state=RunState.UNDOING)
     except RefusedError as error:
         return RunOutcome(run.identity, RunState.REFUSED, str(error))
     return _roll_back(runner, "")
@@ -248,13 +251,13 @@ class TaskRunner:
     def is_undoing(self) -> bool:
         return self.run.state is not RunState.RUNNING
 
-    def save(self, *, needed: bool = False, **changes: Any) -> None:
-        """Stores the record on all nodes. A rollback or clean-up ignores a failure, unless `needed`."""
+    def save(self, *, must_succeed: bool = False, **changes: Any) -> None:
+        """Stores the record on all nodes. A rollback or clean-up ignores a failure, unless `must_succeed`."""
         run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
         try:
             self.sessions.ask_all(run.rollout.nodes, "save", run.identity, encode_record(run))
         except RefusedError:
-            if needed or not (self.is_undoing or self.monitor.lenient):
+            if must_succeed or not (self.is_undoing or self.monitor.lenient):
                 raise
 
     def run_tasks(self, tasks: Iterable[Task]) -> None:
@@ -289,6 +292,7 @@ class TaskRunner:
         self.notify(message)
 
     def _hold(self, task: Task, message: str, **changes: Any) -> None:
+        """Begins a task whose stop, standby or maintenance mode stays in effect until `_leave`."""
         self._mark(task, "begun", held=tuple({*self.run.held, task.number}), **changes)
         self.notify(message)
 
@@ -336,7 +340,9 @@ class TaskRunner:
 
     def _pass_gate(self, task: Task, *, patient: bool = False) -> Prediction:
         undoing = self.run.identity if self.is_undoing else ""
-        return self.monitor.pass_gate(lambda judge: judge.tasks([task], undoing), patient=patient)
+        return self.monitor.pass_gate(
+            lambda gate_now: gate_now.tasks([task], undoing), patient=patient
+        )
 
     def _run_simple(self, task: Task) -> None:
         action, monitor = task.action, self.monitor

@@ -1,4 +1,4 @@
-"""The single steps of a rollout, and the monitoring of the cluster between them.
+"""Carries out the single steps of a rollout on the nodes.
 
 `ask_all(nodes, "name", …)` calls the function of that name in `repair.agent` or `rollout.store` on each node.
 Before a stop or a standby, each node starts a fallback service: a transient systemd service that reverts

@@ -1,4 +1,4 @@
-"""The part of a rollout that runs on each node: its stored files, and its fallback services."""
+"""Keeps the record and the files of each rollout on a node. It also runs on the nodes, under Python 3.6."""
 
 from __future__ import annotations
 
@@ -66,10 +66,10 @@ class Store:
         if file and mode & 0o077:  # others may read it, so it is not a secret
             attrs = FileAttributes.like(file.as_saved_file(""))._replace(modified=None)
         if not file or file.data != new:
-            disk.put_file(path, _temp(identity), new, attrs)
+            disk.put_file(path, _temp_name(identity), new, attrs)
 
     def put_back(self, identity: str, number: int, path: str) -> None:
-        disk.remove_temp_file(path, _temp(identity))
+        disk.remove_temp_file(path, _temp_name(identity))
         saved = self._read(identity, f"{number:d}.json")
         if saved is None:
             return
@@ -78,7 +78,9 @@ class Store:
         if old is None and file:
             disk.remove(path)
         elif old is not None and (not file or file.data != old):
-            disk.put_file(path, _temp(identity), old, FileAttributes(*json.loads(saved.decode())))
+            disk.put_file(
+                path, _temp_name(identity), old, FileAttributes(*json.loads(saved.decode()))
+            )
 
     def untouched(self, identity: str, number: int, path: str) -> None:
         """Raises RefusedError if somebody else has changed the file since it was saved."""
@@ -108,12 +110,9 @@ class Store:
         disk.put_file(f"{self._run_folder(identity)}/{name}", f"{name}.new", data, attributes)
 
 
-def _temp(identity: str) -> str:
+def _temp_name(identity: str) -> str:
     return f".hadoctor-{identity}"
 
-
-# The fallback services act if hadoctor is gone. They are transient systemd services that wait for the
-# journal's lock, which is free once the connection ends, and never act while another run holds it.
 
 START_UNIT = "hadoctor-start-again"
 ONLINE_UNIT = "hadoctor-end-standby"

@@ -1,4 +1,5 @@
-"""Builds the help pages for options of corosync and Pacemaker, and for agents."""
+"""Builds the pages of `hadoctor explain`, for the options of `corosync` and `pacemaker` and for
+`agents`."""
 
 from __future__ import annotations
 
@@ -63,8 +64,6 @@ def suggest_word(word: str) -> str | None:
     return suggest(word, candidates) or suggest(word.rpartition(".")[2], candidates)
 
 
-# The page of an option of corosync.conf, made from its rows in the option table.
-
 KEY_WIDTH = 27
 """The width of the key column on the page of a section. A few keys are longer."""
 _PATH_INDEX = re.compile(r"\.\d+(?=\.|$)")
@@ -95,10 +94,10 @@ def section_pages(word: str) -> Iterator[str]:
     path = _PATH_INDEX.sub("", word.strip().strip("."))
     for name in _SECTIONS:
         if path in (name, name.rpartition(".")[2]):
-            yield "".join(line + "\n" for line in _section(name))
+            yield "".join(line + "\n" for line in _section_page(name))
 
 
-def _section(path: str) -> Iterator[str]:
+def _section_page(path: str) -> Iterator[str]:
     # Of an option with several rows, the last one is for the newest releases.
     rows = {option.key: option for option in OPTIONS if option.path.rpartition(".")[0] == path}
     inside = [name for name in _SECTIONS if name.startswith(f"{path}.")]
@@ -159,7 +158,6 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
 def _describe_values(row: Option) -> str:
     if row.words:
         words = ", ".join(row.words)
-        # `refused_at` is the moment at which corosync rejects any other word.
         other_values = {
             "load": "anything else is refused",
             "start": "with anything else the daemon does not start",
@@ -173,8 +171,6 @@ def _describe_values(row: Option) -> str:
     high = bounds[1] if row.high is None else row.high
     return f"a whole number {low}..{high}" + (f" in {row.unit}" if row.unit else "")
 
-
-# The page of an option of Pacemaker: `stonith-enabled`, `meta.target-role`, `op.timeout`.
 
 # Where an option is set (its place), by the word before the dot in a path such as `meta.target-role`.
 _PLACES = {place.value: place for place in Place} | {
@@ -210,7 +206,6 @@ _TYPE_DESCRIPTIONS = {
 
 
 def pacemaker_pages(word: str) -> Iterator[str]:
-    # A place is where an option is set: among the cluster properties, on a resource, an operation etc.
     place = _PLACES.get(word)
     if place is not None and any(option.place is place for option in PACEMAKER_OPTIONS):
         yield _join_lines(_place_page(word, place))
@@ -315,8 +310,6 @@ def _join_lines(lines: Iterator[str] | tuple[str, ...]) -> str:
     return "".join(line + "\n" for line in lines)
 
 
-# The page of an agent such as `ocf:heartbeat:IPaddr2`, `IPaddr2` or `fence_ipmilan`.
-
 _ACTIONS_FOR_TOOLS = ("meta-data", "metadata", "validate-all")
 """The actions that only tools call, which the page leaves out."""
 _WIDTH = 92
@@ -327,7 +320,7 @@ def agent_pages(word: str) -> Iterator[str]:
     for name in [word] if word.count(":") == 2 else _matches(word):
         metadata = agent(*_split_name(name))
         if metadata is not None:
-            yield "".join(line + "\n" for line in _page(metadata))
+            yield "".join(line + "\n" for line in _agent_page(metadata))
 
 
 def _matches(word: str) -> Iterator[str]:
@@ -352,7 +345,7 @@ def agent_words() -> Iterator[str]:
     yield from known
 
 
-def _page(metadata: Agent) -> Iterator[str]:
+def _agent_page(metadata: Agent) -> Iterator[str]:
     original = metadata.copied_from or metadata.name
     description = description_of(original)
     yield metadata.name
@@ -428,13 +421,6 @@ def _format_action(action: AgentAction) -> str:
         if value and not (name == "depth" and value == "0"):
             parts.append(f"{name} {value}")
     return " ".join(parts)
-
-
-# What agents and their parameters are for, in our own words, based on each agent's source.
-#
-# Each entry of the files in `descriptions/` has the `names` of agents, and a `summary`, `parameters` or both.
-# Names of agents and parameters may be shell patterns, and later entries override earlier ones. Patterns
-# apply only to agents that have a summary: in others, a parameter of the same name may mean something else.
 
 
 class AgentDescription(NamedTuple):

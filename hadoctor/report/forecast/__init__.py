@@ -26,7 +26,7 @@ def write_text(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool
 
 def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
     for program, part in forecast.parts.items():
-        yield from _module(program).lines(part, verbose)
+        yield from _formatter_module(program).lines(part, verbose)
     for title, findings in _findings(forecast, infos=verbose):
         yield from ([], [("plain", f"{title}:")])
         for reported in findings:
@@ -64,12 +64,14 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
     """Writes the JSON that plan-v1.schema.json describes. Within one version of the format, fields are only
     added."""
     document = {
-        # The mark is the name and version of the format.
         "format": PLAN.mark,
         "change": forecast.change,
         "against": forecast.compared_with,
         "outcome": forecast.outcome.word,
-        **{program: _module(program).document(part) for program, part in forecast.parts.items()},
+        **{
+            program: _formatter_module(program).document(part)
+            for program, part in forecast.parts.items()
+        },
         "findings": {
             "added": list(map(_finding_object, forecast.new_findings)),
             "removed": list(map(_finding_object, forecast.removed)),
@@ -84,7 +86,7 @@ def write_markdown(forecast: Forecast, stream: TextIO) -> None:
         f"### Plan for {code_span(forecast.change)} against {code_span(forecast.compared_with)}"
     ]
     for program, part in forecast.parts.items():
-        lines += "", *_module(program).markdown(part)
+        lines += "", *_formatter_module(program).markdown(part)
     for title, findings in _findings(forecast, infos=False):
         lines += "", f"{title.capitalize()}:", ""
         for reported in findings:
@@ -96,11 +98,8 @@ def write_markdown(forecast: Forecast, stream: TextIO) -> None:
     stream.write("\n".join(lines).replace("\n\n\n", "\n\n") + "\n")
 
 
-def _module(program: str) -> ModuleType:
+def _formatter_module(program: str) -> ModuleType:
     return import_module(f"hadoctor.report.forecast.{program}")
-
-
-# Helpers for locations, and for Markdown that shows names from a configuration literally.
 
 
 def format_location(at: Span) -> str:

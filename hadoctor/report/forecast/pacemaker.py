@@ -46,7 +46,7 @@ class _Row(NamedTuple):
     """The resources, or the nodes for a fencing action."""
     where: str
     """The nodes of the action, such as `on alpha` or `from alpha to beta`."""
-    link: str
+    via: str
     """How the action follows from the edit, if it does so through another resource or in a later
     transition."""
 
@@ -61,18 +61,18 @@ def _rows(actions: Iterable[PredictedAction], cause: ActionCause | None, limit: 
     names: dict[tuple[ActionKind, str, str], list[str]] = {}
     for (kind, resource, later, to), nodes in places.items():
         where = f"from {', '.join(nodes)} to {to}" if to else f"on {', '.join(nodes)}"
-        link = cause.links.get(resource, "") if cause else ""
+        via = cause.links.get(resource, "") if cause else ""
         key = (
             kind,
             where if resource else "",
-            ", ".join(filter(None, ("afterwards" if later else "", link))),
+            ", ".join(filter(None, ("afterwards" if later else "", via))),
         )
         names.setdefault(key, []).append(resource or ", ".join(nodes))
     rows = [
         _Row(kind, listed(resources, limit), *columns)
         for (kind, *columns), resources in names.items()
     ]
-    return sorted(rows, key=lambda row: (list(ActionKind).index(row.kind), row.link))
+    return sorted(rows, key=lambda row: (list(ActionKind).index(row.kind), row.via))
 
 
 def _summarize_actions(actions: Sequence[PredictedAction]) -> str:
@@ -125,7 +125,6 @@ def _notes(prediction: PacemakerPrediction) -> Iterator[tuple[str, str, Predicti
 
 def _cause_heading(cause: ActionCause) -> str:
     """Returns a heading for a cause that is not exactly one edit, or an empty string."""
-    # `minimal` means that the search has narrowed the edits down to those that the actions need.
     if cause.minimal:
         return "these edits together:" if cause.edits[1:] else ""
     if not cause.edits:
@@ -159,9 +158,6 @@ def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:
     if prediction.program:
         yield f"predicted by {prediction.program}; {_MODES[prediction.mode]}"
         yield from (f"assumes: {text}" for text in ("all actions succeed", *prediction.assumed))
-
-
-# For the terminal
 
 
 def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece]]:
@@ -246,11 +242,8 @@ def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
         yield [
             ("error" if row.kind.interrupts_service else "good", f"  {row.kind.value:9}"),
             ("plain", printable(f"{row.names:{names_width}}  {row.where:{where_width}}")),
-            ("dim", printable(row.link and f"  {row.link}")),
+            ("dim", printable(row.via and f"  {row.via}")),
         ]
-
-
-# As Markdown
 
 
 def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
@@ -299,9 +292,6 @@ def _cells(cause: ActionCause) -> Iterator[list[str]]:
         yield ["" if number else first, action, *(text and code_span(text) for text in texts)]
     if not rows:
         yield [first, "", "", "", ""]
-
-
-# As JSON
 
 
 def document(prediction: PacemakerPrediction) -> dict[str, Any]:

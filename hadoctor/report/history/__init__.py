@@ -1,7 +1,8 @@
-"""Writes incidents as text and as JSON, for `hadoctor history` and for the commands that show one incident.
+"""Writes incidents, for `hadoctor history` and for the commands that show one incident.
 
-`words` has the phrases that the text and the HTML page share, and finds recurring incidents. The HTML page
-is in `report/html/incidents.py`."""
+`as_text` and `as_json` write a `report`, and `excerpt` the incident within a diagnosis. The HTML page is
+in `report/html/incidents.py`. `words` has the phrases that they share, and `series` finds recurring
+incidents."""
 
 from __future__ import annotations
 
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.report.causes import Lines
+    from hadoctor.report.text import Lines
 
 __all__ = ["FORMATS", "HistoryReport", "render_history"]
 
@@ -49,9 +50,6 @@ def render_history(
         write_terminal(text_document(report, verbose=verbose), stream, color=color)
 
 
-# Incidents as JSON, described by history-v1.schema.json.
-
-
 def render_json(report: HistoryReport, stream: TextIO) -> None:
     json.dump(document(report), stream, indent=2)
     stream.write("\n")
@@ -60,7 +58,6 @@ def render_json(report: HistoryReport, stream: TextIO) -> None:
 def document(report: HistoryReport) -> dict[str, Any]:
     history = report.history
     return {
-        # The mark is the name and version of the format.
         "format": HISTORY.mark,
         "tool": {"name": "hadoctor", "version": __version__},
         "nodes": [{"name": node, "logs": logs} for node, logs in report.origins.items()],
@@ -91,7 +88,6 @@ def document(report: HistoryReport) -> dict[str, Any]:
                 "pattern": group.pattern or None,
             }
             for group in find_series(history)
-            # `recurrence` describes how an incident recurred, and is empty if it happened only once.
             if group.recurrence
         ],
     }
@@ -129,7 +125,6 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
 
 
 def _outage_object(outage: Outage, history: History) -> dict[str, Any]:
-    # The outage began at some time between `earliest` and `latest`.
     shortest, longest = (
         None if outage.end is None else round(max(0, outage.end - start), 3)
         for start in (outage.latest, outage.earliest)
@@ -159,8 +154,6 @@ def _iso_time(seconds: float | None, history: History) -> str | None:
     return words.to_datetime(seconds, history.zone).isoformat(timespec="milliseconds")
 
 
-# Incidents on the terminal: a line for each, and one in full with its cause and its chain of events.
-
 LABEL_WIDTH = len("evidence: ")
 MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 """The maximum numbers of steps, listed incidents and outages shown without -v."""
@@ -187,7 +180,7 @@ def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
     if history.leads:
         yield []
-        yield from _labelled_lines("lines", words.describe_leads(history))
+        yield from labelled_lines("lines", words.describe_leads(history))
     if not incidents:
         return
     all_series = find_series(history)
@@ -217,7 +210,7 @@ def short_incident(incident: Incident, history: History, *, verbose: bool = Fals
         outages[MAX_OUTAGES:] = ["-v shows those of the other resources"]
     if outages:
         yield []
-    yield from _labelled_lines("outage", outages)
+    yield from labelled_lines("outage", outages)
 
 
 def full_incident(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
@@ -225,8 +218,8 @@ def full_incident(incident: Incident, history: History, *, verbose: bool = False
     details: list[list[Piece]] = []
     for number, line in enumerate(words.evidence(incident)):
         details += _quote_line(line, ("" if number else "evidence:").ljust(LABEL_WIDTH))
-    details += _labelled_lines("unknown", incident.unknown)
-    details += _labelled_lines("next", words.next_steps(incident))
+    details += labelled_lines("unknown", incident.unknown)
+    details += labelled_lines("next", words.next_steps(incident))
     if details and not incident.outages:
         yield []
     yield from details
@@ -276,13 +269,10 @@ def _quote_line(line: Line, margin: str) -> Lines:
     yield [("plain", " " * (len(margin) + 2)), HANG, ("dim", printable(words.log_text(line)))]
 
 
-def _labelled_lines(label: str, texts: Iterable[str]) -> Lines:
+def labelled_lines(label: str, texts: Iterable[str]) -> Lines:
     for number, text in enumerate(texts):
         head = "" if number else f"{label}:"
         yield [("plain", head.ljust(LABEL_WIDTH)), HANG, ("plain", printable(text))]
-
-
-# The incident in the diagnosis of bundles and pasted logs.
 
 
 def lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brief: bool) -> Lines:
@@ -319,7 +309,7 @@ def repeat_incident(history: History) -> Lines:
     """Yields the cause of the main incident and the first thing to do, for the end of a long report."""
     incident = main_incident(history)
     yield [("warning", "in short: "), HANG, ("plain", printable(words.headline(incident, history)))]
-    yield from _labelled_lines("next", list(words.next_steps(incident))[:1])
+    yield from labelled_lines("next", list(words.next_steps(incident))[:1])
 
 
 def _history_command(history: History, snapshots: Snapshots) -> str:

@@ -1,5 +1,5 @@
-"""Formats the times, outages and evidence of incidents, and finds recurring incidents. All times are shown
-in the time zone of the history."""
+"""Formats the times, outages and evidence of incidents. All times are shown in the time zone of the
+history."""
 
 from __future__ import annotations
 
@@ -85,7 +85,6 @@ def format_duration(seconds: float) -> str:
 
 def outages_by_resource(incident: Incident) -> dict[str, list[Outage]]:
     """Returns the outages of each resource, oldest first."""
-    # An outage began at some time between its `earliest` and `latest`.
     grouped: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
     for outage in sorted(incident.outages, key=lambda outage: outage.earliest):
         grouped[outage.resource].append(outage)
@@ -120,7 +119,6 @@ def describe_outages(incident: Incident, history: History) -> Iterator[str]:
         ended = [outage for outage in periods if outage.end is not None]
         parts = [f"{len(ended)} times, in all" if ended[1:] else ""]
         if ended:
-            # These are the nodes on which the resource ran before and after the outages.
             before, after = ended[0].before, ended[-1].after
             parts.append(f"for {format_downtime(*ended)}")
             parts.append(f"({before} → {after})" if before and after and before != after else "")
@@ -175,8 +173,6 @@ def incident_count(history: History) -> str:
 def describe_leads(history: History) -> list[str]:
     return [f"{format_time(time, history)} {node}: {text}" for time, node, text in history.leads]
 
-
-# Incidents that recur, and the pattern in their times, which often points to a scheduled job.
 
 MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400
 MIN_OCCURRENCES = 3
@@ -235,14 +231,14 @@ def describe_pattern(times: Sequence[float], zone: int | None) -> str:
     if len(days) >= MIN_OCCURRENCES and len({day.weekday() for day in days}) == 1:
         weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
         weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
-    if (near := _phase(local, DAY, 45 * MINUTE)) is not None:
+    if (phase := _phase(local, DAY, 45 * MINUTE)) is not None:
         # The time of day is rounded to 5 minutes.
-        rounded = round(near / 300) * 300 % DAY
+        rounded = round(phase / 300) * 300 % DAY
         return f"{weekday or 'always'} near {rounded // HOUR:02}:{rounded % HOUR // MINUTE:02}"
     if weekday:
         return weekday
-    if (near := _phase(local, HOUR, 3 * MINUTE)) is not None:
-        return f"always near minute {round(near / MINUTE) % 60} of the hour"
+    if (phase := _phase(local, HOUR, 3 * MINUTE)) is not None:
+        return f"always near minute {round(phase / MINUTE) % 60} of the hour"
     return f"about every {_interval(median_gap)}" if regular else ""
 
 

@@ -1,8 +1,9 @@
-"""`--format html`: one self-contained page, with a picture of each cluster and the findings.
+"""`--format html` writes one self-contained page, with a picture of each cluster and the findings.
 
-* This module assembles the page and writes its headline.
-* `clusters` finds the clusters of a run, orders their resources and computes the table cells.
-* `table` draws a cluster, `findings` writes the findings, and `incidents` the events in the logs.
+* This module assembles the page, and `headline` writes the statements at its top.
+* `clusters` finds the clusters of a run. `table` draws one, from its `rows`, `views`, `membership` and
+  `captions`.
+* `findings` writes the findings, and `incidents` the events in the logs, with a `timeline`.
 * `markup` escapes all text and provides the frame of every page.
 * `page.js` only switches between views and filters: it computes nothing."""
 
@@ -55,23 +56,19 @@ def render(
         cluster._replace(verdict=verdicts.get(cluster.path))
         for cluster in clusters_of(report.subjects)
     ]
-    written = time.strftime("%Y-%m-%d %H:%M %Z")
-    stream.write(document(report, clusters, written, diagnosis, selected=selected))
-
-
-# The page of `check` and `diagnose`.
+    written_at = time.strftime("%Y-%m-%d %H:%M %Z")
+    stream.write(document(report, clusters, written_at, diagnosis, selected=selected))
 
 
 def document(
     report: Report,
     clusters: Sequence[DrawnCluster],
-    written: str,
+    written_at: str,
     diagnosis: Diagnosis | None = None,
     *,
     selected: bool,
 ) -> str:
     """Returns the whole page. `selected` says whether only some rules ran."""
-    # The `observed_nodes` of a cluster are the nodes whose running state is known.
     sections = findings.sections(report, live=any(cluster.observed_nodes for cluster in clusters))
     clusters = [
         cluster._replace(has_problem=bool(sections.get(findings.NOW))) for cluster in clusters
@@ -101,7 +98,7 @@ def document(
     when = (
         describe_collection_time(diagnosis)
         if diagnosis and used_origins(diagnosis)
-        else f"page written {written}"
+        else f"page written {written_at}"
     )
     about = (f"hadoctor {report.version}", describe_targets(report), when)
     header = tag(
@@ -178,8 +175,6 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
         notes.append(f"{plural(report.suppressed, 'finding')} suppressed by comments")
     yield bullets(notes, "dim")
 
-
-# The verdict at the top of the page. Bad news comes first, and good news only if it is certain.
 
 STYLE_ORDER = ("error", "warning", "good")
 

@@ -1,4 +1,4 @@
-"""Finds the clusters of a run, and computes the rows and cells of the table that shows each."""
+"""Finds the clusters of a run that get a picture on the page."""
 
 from __future__ import annotations
 
@@ -143,8 +143,6 @@ def _reliability(node: Subject) -> tuple[bool, bool, int, bool]:
     return bool(state), (state or quorum).quorate, quorum.total, bool(first_fact(Corosync, node))
 
 
-# What the cells of the table show: now, with all nodes online, and without each node.
-
 CONTAINER_AGENT_SUFFIXES = (":docker", ":podman", ":rkt")
 """The endings of the agents that run the container of a bundle."""
 
@@ -199,33 +197,35 @@ def views(cluster: DrawnCluster) -> Iterator[View]:
     if verdict is None or verdict.unchecked:
         return
     resources = cluster.pacemaker.resources if cluster.pacemaker else {}
-    passive = {id_ for id_, resource in resources.items() if resource.is_left_inactive}
+    left_inactive = {id_ for id_, resource in resources.items() if resource.is_left_inactive}
     yield View(
         "online",
         {
-            placed.resource: _placement_cells(placed, placed.resource in passive)
+            placed.resource: _placement_cells(placed, placed.resource in left_inactive)
             for placed in verdict.placement
         },
     )
     for loss in verdict.losses:
-        yield View(f"without-{loss.node}", dict(_cells_after_loss(loss, verdict, passive)), loss)
+        yield View(
+            f"without-{loss.node}", dict(_cells_after_loss(loss, verdict, left_inactive)), loss
+        )
 
 
-def _placement_cells(placed: Placement, passive: bool) -> Cells:
+def _placement_cells(placed: Placement, left_inactive: bool) -> Cells:
     if not placed.nodes:
-        return Cells({}, Mark.STOPPED if passive else Mark.DOWN)
+        return Cells({}, Mark.STOPPED if left_inactive else Mark.DOWN)
     return Cells(
         {node: Mark.PROMOTED if node in placed.promoted else Mark.RUNS for node in placed.nodes}
     )
 
 
 def _cells_after_loss(
-    loss: Loss, verdict: Verdict, passive: set[str]
+    loss: Loss, verdict: Verdict, left_inactive: set[str]
 ) -> Iterator[tuple[str, Cells]]:
     before = {placed.resource: placed for placed in verdict.placement}
     for new in loss.placement:
         old = before.get(new.resource, Placement(new.resource))
-        marks, status = _placement_cells(new, new.resource in passive and not old.nodes)
+        marks, status = _placement_cells(new, new.resource in left_inactive and not old.nodes)
         for node in new.nodes:
             if (node in new.promoted) != (node in old.promoted):
                 marks[node] = Mark.TAKES_OVER if node in new.promoted else Mark.DEMOTED
@@ -249,8 +249,8 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
     }
     online_nodes = state.online_names
     cells: dict[str, Cells] = {}
-    for copies in by_resource(state):
-        name, first = copies.id, copies.first
+    for instances_of_resource in by_resource(state):
+        name, first = instances_of_resource.id, instances_of_resource.first
         # The container stands for the bundle. The connection and the address that Pacemaker creates for a
         # bundle get no row.
         if first.around == "bundle" and first.parents:
@@ -260,11 +260,11 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
             elif first.agent.endswith(":remote") or name.startswith(f"{bundle}-ip-"):
                 continue
         marks = cells[name].nodes if name in cells else {}
-        for instance in copies.instances:
+        for instance in instances_of_resource.instances:
             for node in instance.nodes:
                 host = hosts.get(node, node)
                 marks[host] = _mark(instance) if host in online_nodes else Mark.UNKNOWN
-        idle = Mark.DOWN if copies.should_run else Mark.STOPPED
+        idle = Mark.DOWN if instances_of_resource.should_run else Mark.STOPPED
         cells[name] = Cells(marks, None if marks else idle)
     return cells
 
@@ -277,8 +277,6 @@ def _mark(instance: ResourceState) -> Mark:
         return Mark.BUSY
     return Mark.PROMOTED if is_promoted(instance.role) else Mark.RUNS
 
-
-# The resources as rows: related ones next to each other, and in the order in which they start.
 
 MAX_LANES = 4
 """The number of constraint lines that fit next to the names. Further constraints are only shown as text."""

@@ -13,10 +13,6 @@ from hadoctor.report.history import words
 from hadoctor.report.history.words import TITLE, HistoryReport, find_series
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, tag
 
-# A picture with a lane for each node and each resource, and time from left to right.
-#
-# Horizontal positions are percentages, so that it fills any width without scaling its text.
-
 ROW_HEIGHT, RADIUS, MARGIN = 30, 11, 34
 """In pixels. The height of a row is also in page.css."""
 TIME_WIDTH = 380
@@ -90,12 +86,12 @@ class _TimeAxis:
             self.times.setdefault(time, x)
         self.width = x + MARGIN + 10
 
-    def share(self, x: float) -> str:
+    def percent(self, x: float) -> str:
         """Returns a horizontal position as a percentage of the width."""
         return f"{100 * x / self.width:.2f}%"
 
 
-def picture(
+def timeline_picture(
     lanes: Sequence[Lane],
     marks: Sequence[EventMark],
     bars: Sequence[Bar],
@@ -109,7 +105,7 @@ def picture(
     # The first row is for the times, so the middle of lane 0 is one and a half rows down.
     middle = {lane: ROW_HEIGHT * row + ROW_HEIGHT * 3 // 2 for row, lane in enumerate(lanes)}
     height = ROW_HEIGHT * (len(lanes) + 1)
-    places = [(axis.share(axis.marks[n]), middle[mark.lane]) for n, mark in enumerate(marks)]
+    places = [(axis.percent(axis.marks[n]), middle[mark.lane]) for n, mark in enumerate(marks)]
     links = pairwise(places) if chained else ()
     drawing = tag(
         "svg",
@@ -143,10 +139,14 @@ def _ticks(axis: _TimeAxis, clock: Callable[[float], str], height: int) -> Itera
         label_width = len(label) * LETTER_WIDTH
         left = min(max(x - label_width / 2, 2), axis.width - label_width)
         if left >= next_free_x and label != last_label:
-            next_free_x, last_label, at = left + label_width + 10, label, axis.share(x)
+            next_free_x, last_label, at = left + label_width + 10, label, axis.percent(x)
             yield tag("line", x1=at, x2=at, y1=ROW_HEIGHT - 6, y2=height, class_="tick")
             yield tag(
-                "text", label, x=axis.share(left + label_width / 2), y=ROW_HEIGHT // 2, class_="dim"
+                "text",
+                label,
+                x=axis.percent(left + label_width / 2),
+                y=ROW_HEIGHT // 2,
+                class_="dim",
             )
 
 
@@ -156,7 +156,7 @@ def _draw_bars(bars: Sequence[Bar], axis: _TimeAxis, middle: dict[Lane, int]) ->
     for bar in bars:
         left = 0 if bar.start is None else axis.times[bar.start]
         right = max(axis.width if bar.end is None else axis.times[bar.end], left + 2)
-        x, y, width = axis.share(left), middle[bar.lane], axis.share(right - left)
+        x, y, width = axis.percent(left), middle[bar.lane], axis.percent(right - left)
         yield tag("rect", x=x, y=y - 9, width=width, height=18, rx=3, class_=bar.style)
         half_label = len(bar.label) * LETTER_WIDTH / 2
         # A label that is wider than its bar goes to the left of it, if there is room.
@@ -165,7 +165,7 @@ def _draw_bars(bars: Sequence[Bar], axis: _TimeAxis, middle: dict[Lane, int]) ->
         centre = min(max(centre, half_label), axis.width - half_label)
         if bar.label and centre - half_label >= next_free_x.get(bar.lane, 0):
             next_free_x[bar.lane] = centre + half_label + 6
-            labels.append(tag("text", bar.label, x=axis.share(centre), y=y))
+            labels.append(tag("text", bar.label, x=axis.percent(centre), y=y))
     yield from labels
 
 
@@ -298,7 +298,7 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
     return join(
         bullets(rows, "list"),
         # `[:-3]` drops the seconds from the time.
-        picture(
+        timeline_picture(
             lanes, marks, (), lambda time: words.format_time(time, history)[:-3], chained=False
         ),
         _legend({"decisive": "with fencing"} if any(mark.style for mark in marks) else {}),
@@ -323,7 +323,9 @@ def _full_incident(number: int, history: History) -> Html:
         steps.append(tag("details", summary, *lines, id=target, open=step.decisive))
     bars = list(_outage_bars(incident))
     used = {mark.style for mark in marks} | {bar.style for bar in bars}
-    drawn = marks and picture(_lanes(history, marks, bars), marks, bars, clock, chained=True)
+    drawn = marks and timeline_picture(
+        _lanes(history, marks, bars), marks, bars, clock, chained=True
+    )
     notes = (
         _titled_list("Outage", words.describe_outages(incident, history)),
         _titled_list("What the logs cannot show", incident.unknown),

@@ -55,11 +55,9 @@ def styled(line: Iterable[Piece]) -> Html:
     )
 
 
-# The frame of every page. Its security policy allows only its own style and script, and no requests.
-
-
 def page(title: str, header: Html, *main: str) -> str:
-    """Returns a complete page in ASCII, so that no locale can damage it."""
+    """Returns a complete page in ASCII, so that no locale can damage it. Its security policy allows only
+    its own style and script, and no requests."""
     style, script = _read_asset("page.css"), _read_asset("page.js")
     policy = (
         "default-src 'none'; base-uri 'none'; form-action 'none'; img-src data:;"

@@ -45,8 +45,8 @@ NO_CELLS = Cells({})
 """The cells of a resource that a view does not have."""
 
 
-def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
-    """Returns the section for a cluster. `flagged` has the worst severity of each resource with
+def picture(cluster: DrawnCluster, severities: Mapping[str, Severity]) -> Html:
+    """Returns the section for a cluster. `severities` has the worst severity of each resource with
     findings."""
     all_views = list(views(cluster))
     columns = cluster.members()
@@ -65,7 +65,7 @@ def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
     names = list(columns)
     heads = (_node_heading(name, all_views, degraded=cluster.degraded) for name in names)
     body = (
-        _table_row(row, first_view_cells.get(row.id, NO_CELLS), names, flagged)
+        _table_row(row, first_view_cells.get(row.id, NO_CELLS), names, severities)
         for row in table_rows
     )
     table = tag(
@@ -118,12 +118,12 @@ def _node_heading(name: str, all_views: Sequence[View], *, degraded: bool) -> Ht
 
 
 def _table_row(
-    row: Row, cells: Cells, columns: Sequence[str], flagged: Mapping[str, Severity]
+    row: Row, cells: Cells, columns: Sequence[str], severities: Mapping[str, Severity]
 ) -> Html:
-    ids = [name for name in (row.id, *row.names) if name in flagged]
+    ids = [name for name in (row.id, *row.names) if name in severities]
     flag = ""
     if ids:
-        worst = max(flagged[name] for name in ids)
+        worst = max(severities[name] for name in ids)
         flag = tag(
             "button",
             "i" if worst is Severity.INFO else "!",
@@ -200,8 +200,6 @@ def _script_data(
     text = json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")
     return tag("script", Html(text), type="application/json")
 
-
-# The rows above the resources: the state, links and votes of each node.
 
 EMPTY_CELL = tag("td")
 
@@ -286,8 +284,6 @@ def _state_cell(cluster: DrawnCluster, name: str, node: NodelistNode | None) -> 
     return tag("td", ", ".join(words) or "online", class_=style)
 
 
-# The verdict in words: above the table for the chosen view, and below it for all nodes.
-
 NO_LIMIT = 1_000_000
 CHANGES = {
     Mark.STARTS: "started elsewhere",
@@ -324,7 +320,7 @@ def caption(view: View, cluster: DrawnCluster) -> Html:
     )
     changes = "".join(f"; {plural(n, 'resource')} {words}" for n, words in counts if n)
     fenced = f" {loss.node} is fenced first." if loss.fenced else ""
-    return join(_degraded_warning(cluster), _loss(loss, f"{changes}.{fenced}"))
+    return join(_degraded_warning(cluster), _loss_details(loss, f"{changes}.{fenced}"))
 
 
 def prediction_details(cluster: DrawnCluster) -> Html:
@@ -334,7 +330,7 @@ def prediction_details(cluster: DrawnCluster) -> Html:
         why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
         return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
     assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
-    losses = (_loss(loss, destinations(loss.moves, NO_LIMIT)) for loss in verdict.losses)
+    losses = (_loss_details(loss, destinations(loss.moves, NO_LIMIT)) for loss in verdict.losses)
     return join(
         tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
         bullets(assumed, "dim"),
@@ -347,7 +343,7 @@ def _degraded_warning(cluster: DrawnCluster) -> Html:
     return tag("p", tag("b", text), class_="warning") if cluster.degraded else Html()
 
 
-def _loss(loss: Loss, more: str) -> Html:
+def _loss_details(loss: Loss, more: str) -> Html:
     explained = {down.why for down in loss.down}
     notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in explained]
     head = tag("b", f"Without {loss.node}: ", styled([loss_result(loss)]))
