@@ -50,7 +50,7 @@ class ClusterInput(NamedTuple):
     """The route to the node that it comes from, with --all or --on."""
     only_file: bool = False
     """Whether the input has nothing but the configuration."""
-    down: tuple[tuple[str, RunningService], ...] = ()
+    dead_services: tuple[tuple[str, RunningService], ...] = ()
     """The services that are down although Pacemaker shows them as running, as pairs of the node's name and
     the service. Only live nodes are checked for them."""
 
@@ -105,8 +105,8 @@ def most_reliable(results: Sequence[ClusterInput | Unknown]) -> ClusterInput | U
     clusters = [result for result in results if isinstance(result, ClusterInput)]
     if not clusters:
         return next(result for result in results if isinstance(result, Unknown))
-    down = tuple(service for cluster in clusters for service in cluster.down)
-    return max(clusters, key=_reliability)._replace(down=down)
+    down = tuple(service for cluster in clusters for service in cluster.dead_services)
+    return max(clusters, key=_reliability)._replace(dead_services=down)
 
 
 def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
@@ -161,7 +161,7 @@ def _from_nodes(
             (node.name, service) for service in services if service.problem or service.why_refusing
         )
         yield (
-            cluster._replace(live=True, route=route, down=down)
+            cluster._replace(live=True, route=route, dead_services=down)
             if isinstance(cluster, ClusterInput)
             else cluster
         )

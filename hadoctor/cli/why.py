@@ -157,7 +157,7 @@ def _with_dead_services(answer: WhyAnswer, cluster: ClusterInput) -> WhyAnswer:
     The scheduler cannot know that, as it only has the result of the last monitor."""
     resource = cluster.pacemaker.resources.get(answer.name)
     members = {member.id for member in resource.walk()} if resource else set()
-    for node, service in cluster.down:
+    for node, service in cluster.dead_services:
         if service.resource in members:
             dead = f"'{service.resource}' is down on {node}: {service.problem}"
             if not service.problem:

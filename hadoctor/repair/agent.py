@@ -239,7 +239,7 @@ def text(path: str) -> bytes:
 
 def make_key(identity: str, number: int) -> None:
     """Creates the random key for task `number` of the run `identity`, unless it is already stored."""
-    if _store.new(identity, number) is None:
+    if _store.staged(identity, number) is None:
         _store.stage(identity, number, os.urandom(KEY_SIZE))
 
 

@@ -373,7 +373,7 @@ def standby_repair(node: str) -> Repair:
         online_command(node),
         _standby_attribute(node, "--query"),
         limit=STANDBY_TIMEOUT,
-        harmless=True,
+        undo_is_harmless=True,
     )
     return Repair(
         f"put '{node}' on standby for a drill",

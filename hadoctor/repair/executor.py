@@ -101,8 +101,8 @@ class Executor:
             step.done,
             step.limit,
             tuple(files),
-            step.links,
-            harmless=step.harmless,
+            step.link_folders,
+            undo_is_harmless=step.undo_is_harmless,
         )
 
     def _prepare_nft(self, step: NftRule, number: int) -> Record:
@@ -165,12 +165,12 @@ class Executor:
         return record
 
     def _do_run(self, step: Run, record: RunRecord) -> Record:
-        before = disk.find_links(step.links)
+        before = disk.find_links(step.link_folders)
         self._execute(step.do, step.limit)
-        changed = disk.link_changes(before, disk.find_links(step.links))
-        files = ((file, disk.read_file(file.path)) for file in record.touched)
+        changed = disk.link_changes(before, disk.find_links(step.link_folders))
+        files = ((file, disk.read_file(file.path)) for file in record.written_files)
         touched = [file._replace(after=current and current.digest) for file, current in files]
-        return record._replace(touched=tuple(touched), links=changed, ended=True)
+        return record._replace(written_files=tuple(touched), links=changed, succeeded=True)
 
     def _do_nft(self, step: NftRule, record: NftRecord) -> Record:
         self._execute(step.command, TIMEOUT)
@@ -230,18 +230,24 @@ class Executor:
 
     def _undo_run(self, record: RunRecord) -> None:
         # After the command, restore the exact contents of files that nobody has changed since.
-        intact = [old for old in record.touched if record.ended and _digest(old.path) == old.after]
-        links = disk.find_links(record.folders)
-        always_undo = record.harmless or not record.done
+        intact = [
+            old
+            for old in record.written_files
+            if record.succeeded and _digest(old.path) == old.after
+        ]
+        links = disk.find_links(record.link_folders)
+        always_undo = record.undo_is_harmless or not record.done_query
         # If the links are known, `restore_links` restores them, so a failure of the undo command is ignored.
         # It fails for a unit that was disabled by its alias, as that name no longer exists.
-        by_links = record.ended and bool(record.folders)
-        if record.undo and (always_undo or self._succeeds(record.done)):
-            if (record.harmless or record.done) and not by_links:
+        by_links = record.succeeded and bool(record.link_folders)
+        if record.undo and (always_undo or self._succeeds(record.done_query)):
+            if (record.undo_is_harmless or record.done_query) and not by_links:
                 self._execute(record.undo, record.limit)
             else:
                 self._run(record.undo, record.limit)
-        if record.ended and disk.restore_links(record.links, links, record.folders, self.temp_name):
+        if record.succeeded and disk.restore_links(
+            record.links, links, record.link_folders, self.temp_name
+        ):
             self._run(("systemctl", "daemon-reload"), record.limit)
         for old in intact:
             if _digest(old.path) != (old.before and old.before.digest) or not _same_mtime(old):

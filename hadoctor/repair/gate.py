@@ -196,8 +196,9 @@ class Gate:
 
         def follow(simulation: Simulation) -> None:
             if blocked:
-                # A finding that names no link is about all of them, which `cut` takes as an empty collection.
-                simulation.membership.cut(node, set().union(*links) if all(links) else ())
+                # A finding that names no link is about all of them, as is an empty collection for
+                # `cut_links`.
+                simulation.membership.cut_links(node, set().union(*links) if all(links) else ())
             if any(_QNETD in symptom.about for symptom in cures):
                 simulation.membership.lose_device(node)
             for command in commands:

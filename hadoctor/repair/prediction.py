@@ -183,7 +183,7 @@ class QuorumModel:
                 self._load(name, conf, started=False)
         self._recount(partition)
 
-    def expect(self, name: str, votes: int) -> None:
+    def set_expected_votes(self, name: str, votes: int) -> None:
         """Simulates `corosync-quorumtool -e`."""
         for member in self.partitions[name]:
             if votes > self._total(self.partitions[name]):
@@ -195,7 +195,7 @@ class QuorumModel:
             self._votes[name] = self._votes[name]._replace(device=0)
             self._recount(self.partitions[name])
 
-    def cut(self, name: str, links: Collection[int]) -> None:
+    def cut_links(self, name: str, links: Collection[int]) -> None:
         """Takes these links of a node down; all if `links` is empty. A key below is (node ID, link)."""
         node, partition = self.nodes[name], self.partitions[name]
         states = {key: up and bool(links) and key[1] not in links for key, up in node.links.items()}
@@ -372,7 +372,7 @@ class Simulation:
         self.membership = QuorumModel(access, polled)
         answer = polled.pacemaker()
         self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
-        self.frozen = bool(answer and answer[1].cluster.maintenance)
+        self._resources_stay = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
         self._latest: ResourceHealth | None = None  # the simulated state
         self._lines: list[str] = []
@@ -419,18 +419,18 @@ class Simulation:
                 self._lines.append(
                     "in maintenance mode, services keep running, but nothing monitors or recovers them"
                 )
-                earlier, self.frozen = self.frozen, True
+                earlier, self._resources_stay = self._resources_stay, True
                 self.tasks(inner)
-                self.frozen = earlier
+                self._resources_stay = earlier
 
     def command(self, node: str, words: Argv) -> None:
         """Simulates one command. Those that are not named here change nothing in a running cluster."""
         options = dict(pairwise(words))
         sets_attribute = options.get("--lifetime") == "reboot" and "--update" in options
         if words[:2] == ("corosync-quorumtool", "-e"):
-            self.membership.expect(node, int(words[2]))
+            self.membership.set_expected_votes(node, int(words[2]))
         elif words[:1] == ("ip",) and self._undoing:
-            self.membership.cut(node, self._links_of(node, words))
+            self.membership.cut_links(node, self._links_of(node, words))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = status.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
@@ -441,7 +441,9 @@ class Simulation:
 
     def join(self, node: str) -> None:
         """Simulates that a node on which Pacemaker already runs joins the main partition."""
-        state = self._state() if node not in self._main_partition and not self.frozen else None
+        state = (
+            self._state() if node not in self._main_partition and not self._resources_stay else None
+        )
         name = state and state.cluster.name_of(self._status.nodes[node].nodeid)
         if state and name:
             self._advance(f"once {node} has joined", state, "--node-up", name)
@@ -501,7 +503,7 @@ class Simulation:
     def _leave(self, nodes: tuple[str, ...]) -> None:
         """Simulates a stop of nodes: they lose their resources as on standby."""
         names = self._unames(nodes)
-        if names and not self.frozen:
+        if names and not self._resources_stay:
             self.standby(
                 names, listed(nodes), everywhere=names == self._unames(self._main_partition)
             )
@@ -540,7 +542,11 @@ class Simulation:
         names = self._unames(nodes)
         if names and (state := self._state()):
             cib = status.without_attributes(state.cib, names, status.STANDBY.__eq__)
-            when = "when maintenance mode ends" if self.frozen else f"with {listed(nodes)} back"
+            when = (
+                "when maintenance mode ends"
+                if self._resources_stay
+                else f"with {listed(nodes)} back"
+            )
             self._advance(when, state._replace(cib=cib))
 
     def _restart(self, action: WhileStopped, inner: tuple[Task, ...]) -> None:
@@ -585,7 +591,7 @@ class Simulation:
             agent = resource.agent
             if agent is None:
                 continue
-            if not self.frozen or agent.type.startswith(_SCORES_IN_PROBE):
+            if not self._resources_stay or agent.type.startswith(_SCORES_IN_PROBE):
                 yield score_attribute(resource.id)
             if agent.original in _ATTRIBUTE_AGENTS:
                 parameter, default = _ATTRIBUTE_AGENTS[agent.original]
@@ -594,7 +600,7 @@ class Simulation:
                     id=resource.id, interface=interface
                 )
             active = resource.id in places and {*places[resource.id].nodes} & {*names}
-            if self.frozen and active and is_agent(resource, _AGENT_FAILING_PROBE):
+            if self._resources_stay and active and is_agent(resource, _AGENT_FAILING_PROBE):
                 self._objections.append(
                     f"{resource.id} would fail, as a restart of Pacemaker clears its node attribute"
                 )

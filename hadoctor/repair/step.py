@@ -9,6 +9,7 @@ from enum import Enum, IntEnum
 from typing import NamedTuple
 
 from hadoctor.command import Command, sh
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.thing import Thing
 
 Argv = tuple[str, ...]
@@ -73,22 +74,22 @@ class MakeFolder(NamedTuple):
 class Run(NamedTuple):
     """A command (`do`), and the command that undoes it, if there is anything to undo.
 
-    The undo may run after `do` has failed or never started: `done` is a command that succeeds only while
-    `do` is in effect. Without `done`, the undo command always runs, and its failure is ignored. `touches`
-    lists the files that `do` writes; their exact contents are saved and restored. `links` lists the folders
-    in which it creates or removes symbolic links, like `systemctl enable`; these are restored too, and
-    systemd is reloaded."""
+    The undo may run after `do` has failed or never started. `done` is a command that succeeds only while
+    `do` is in effect. Without it, the undo command always runs, and its failure is ignored."""
 
     do: Argv
     undo: Argv = ()
     done: Argv = ()
     touches: tuple[str, ...] = ()
-    links: tuple[str, ...] = ()
+    """The files that `do` writes. Their exact contents are saved and restored."""
+    link_folders: tuple[str, ...] = ()
+    """The folders in which `do` creates or removes symbolic links, like `systemctl enable`. The links are
+    restored too, and systemd is reloaded."""
     limit: float = 15.0
     """The timeout in seconds."""
-    harmless: bool = False
+    undo_is_harmless: bool = False
     """Whether the undo command also succeeds if `do` is not in effect. Then it always runs and must
-    succeed, and `done` is only used before `do`, to see whether it is already in effect."""
+    succeed, and `done` only runs before `do`, to see whether that is already in effect."""
 
 
 class NftRule(NamedTuple):
@@ -194,19 +195,27 @@ class LinkRecord(NamedTuple):
     after: str | None
 
 
+@stored_as(
+    done_query="done",
+    written_files="touched",
+    link_folders="folders",
+    succeeded="ended",
+    undo_is_harmless="harmless",
+)
 class RunRecord(NamedTuple):
+    """The record of a `Run`, with the same meaning of the fields that both have."""
+
     do: Argv
     undo: Argv
-    done: Argv
+    done_query: Argv
     limit: float
-    touched: tuple[FileRecord, ...]
-    """The files that the command writes. Their new contents are known only if `ended`."""
-    folders: tuple[str, ...] = ()
-    """The folders in which it changes links."""
+    written_files: tuple[FileRecord, ...]
+    """The files that the command writes. Their new contents are known only if `succeeded`."""
+    link_folders: tuple[str, ...] = ()
     links: tuple[LinkRecord, ...] = ()
-    """The links that it has changed; known only if `ended`."""
-    ended: bool = False  # whether the command has succeeded
-    harmless: bool = False  # as in `Run`
+    """The links that it has changed; known only if `succeeded`."""
+    succeeded: bool = False
+    undo_is_harmless: bool = False
 
 
 class NftRecord(NamedTuple):
@@ -256,9 +265,13 @@ def current_reversibility(records: Iterable[Record]) -> Reversibility:
 
 
 def _lasting_effect(record: Record, repair_paths: set[str]) -> str:
-    if isinstance(record, RunRecord) and _is_final(record.do, record.undo) and not record.touched:
+    if (
+        isinstance(record, RunRecord)
+        and _is_final(record.do, record.undo)
+        and not record.written_files
+    ):
         # A command that has failed may have had an effect all the same.
-        verb = "stays" if record.ended else "may stay"
+        verb = "stays" if record.succeeded else "may stay"
         return f"{sh('{}', record.do)} {verb} in effect"
     if isinstance(record, FolderRecord) and os.path.isdir(record.folder):
         inside = {os.path.join(record.folder, name) for name in os.listdir(record.folder)}

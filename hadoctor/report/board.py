@@ -110,11 +110,11 @@ LAST_CAUSE_LINES = 17
 class BoardInfo(NamedTuple):
     """The information that the board shows about a node besides the findings."""
 
-    head: str
+    title: str
     """The first line, which describes the node."""
     state: str = ""
     """A summary of the cluster's state, for the last line of a healthy node."""
-    unused: tuple[str, ...] = ()
+    unused_layers: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
     selected: bool = False
     """Whether only some rules were run."""
@@ -139,7 +139,7 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
     )
 
     def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", printable(board_info.head))]
+        yield [HANG, ("path", printable(board_info.title))]
         yield from layers
         yield []
         yield from body(report, causes, board_info, detail, columns)
@@ -279,7 +279,7 @@ def _layer_summary(
     for name in LAYERS:
         if findings := _findings_of_layer(causes, name):
             signs[name] = BOARD_SIGNS[max(reported.severity for reported in findings)]
-        elif name in board_info.unused:
+        elif name in board_info.unused_layers:
             continue
         elif why_broken(report, name):
             signs[name] = broken_sign(report)
@@ -316,7 +316,7 @@ def _layer_table(
         if worst is None:
             why = (
                 "not used on this node"
-                if name in board_info.unused
+                if name in board_info.unused_layers
                 else why_unverified(report, name)
             )
             if why:
@@ -365,7 +365,7 @@ def _notable_infos(report: Report, board_info: BoardInfo) -> Iterator[Reported]:
         if (
             rule
             and rule.noted
-            and name not in (*done_layers, *board_info.unused)
+            and name not in (*done_layers, *board_info.unused_layers)
             and not (why_unverified(report, name) or why_broken(report, name))
         ):
             done_layers.add(name)

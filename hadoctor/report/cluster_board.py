@@ -100,7 +100,7 @@ def document(
     )
 
     def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", board_info.head)]
+        yield [HANG, ("path", board_info.title)]
         yield from layers
         yield []
         background = bundle_lines(diagnosis, detail) if snapshots.origins else ()

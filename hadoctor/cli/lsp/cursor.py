@@ -176,7 +176,7 @@ class Vocabulary(NamedTuple):
     agent: Agent | None = None
     """The agent whose parameters are offered, if any."""
 
-    def name(self, slot: Slot, separator: str = "") -> Slot:
+    def offer_names(self, slot: Slot, separator: str = "") -> Slot:
         """Returns the slot with the names as completions."""
         names = (
             Completion(name, CompletionKind.OPTION, detail, separator)
@@ -184,7 +184,7 @@ class Vocabulary(NamedTuple):
         )
         return slot.with_choices(names, self.page(slot.word))
 
-    def value(self, slot: Slot, name: str) -> Slot:
+    def offer_values(self, slot: Slot, name: str) -> Slot:
         """Returns the slot with the values of the option or parameter `name` as completions."""
         words: tuple[str, ...] = ()
         if self.agent and (parameter := self.agent.parameters.get(name)):
@@ -199,7 +199,7 @@ class Vocabulary(NamedTuple):
         name, equals, value = prefix.partition("=")
         if not equals:
             return None
-        return slot.with_choices((), self.page(name)) if value else self.value(slot, name)
+        return slot.with_choices((), self.page(name)) if value else self.offer_values(slot, name)
 
     def page(self, name: str) -> str:
         """Returns the explanation of an option or parameter, or an empty string."""
@@ -315,7 +315,9 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
         pattern = _CRM_NODE_NAME if tag == "rsc_location" and len(before) > 2 else _CRM_RESOURCE_ID
         ids = (name for name in re.findall(pattern, text, re.ASCII) if name not in before)
         slot = slot.with_choices(completions_of(ids, CompletionKind.REFERENCE))
-    return vocabulary.name(slot, "=").with_choices(completions_of(parts, CompletionKind.KEYWORD))
+    return vocabulary.offer_names(slot, "=").with_choices(
+        completions_of(parts, CompletionKind.KEYWORD)
+    )
 
 
 def _crm_words_before(source: Source, offset: int) -> list[str]:
@@ -403,7 +405,9 @@ def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
         keywords = tuple(_PCS_PARTS) if (topic, verb) == ("resource", "create") else ("op", "meta")
     if prefix:
         return vocabulary.offer_after_equals(slot, prefix)
-    return vocabulary.name(slot, "=").with_choices(completions_of(keywords, CompletionKind.KEYWORD))
+    return vocabulary.offer_names(slot, "=").with_choices(
+        completions_of(keywords, CompletionKind.KEYWORD)
+    )
 
 
 def _pcs_words_before(source: Source, offset: int) -> list[str]:
@@ -577,9 +581,9 @@ def _offer_attribute_values(
     if tag.name == "nvpair" and attribute in ("name", "value"):
         vocabulary = _cib_vocabulary(text, path, release)
         return (
-            vocabulary.name(slot)
+            vocabulary.offer_names(slot)
             if attribute == "name"
-            else vocabulary.value(slot, tag.get("name"))
+            else vocabulary.offer_values(slot, tag.get("name"))
         )
     if tag.name in TAGS_WITH_AGENT and attribute in _AGENT_ATTRIBUTES:
         name = _cib_agent_name(text, path)

@@ -331,7 +331,9 @@ def _unset_steps(
         yield from cib_patch.patch_steps(before, after, cib_patch.STATUS)
         return
     command = ("crm_attribute", *words, "--lifetime", "reboot")
-    yield Run((*command, "--delete"), (*command, "--update", value[1]), limit=30.0, harmless=True)
+    yield Run(
+        (*command, "--delete"), (*command, "--update", value[1]), limit=30.0, undo_is_harmless=True
+    )
     yield cib_patch.wait_step()
 
 

@@ -33,7 +33,7 @@ _KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
 """The time service, by the program that has reported the state of the clock."""
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 _SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
-_NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), harmless=True)
+_NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), undo_is_harmless=True)
 """Forbids clock jumps until chronyd restarts. It runs before a time source answers. Its undo is a no-op."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
@@ -145,7 +145,7 @@ def _real_unit_name(daemon: TimeDaemon, known: dict[str, UnitState]) -> str:
 
 
 def _is_active(daemon: TimeDaemon, known: dict[str, UnitState]) -> bool:
-    return daemon.unit in known and known[daemon.unit].active == "active"
+    return daemon.unit in known and known[daemon.unit].active_state == "active"
 
 
 def _manual_stop(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:

@@ -152,7 +152,7 @@ class ConfFix(NamedTuple):
     """The old and the new text of corosync.conf, with the report on each."""
 
     old: bytes
-    data: bytes
+    new: bytes
     before: Report
     after: Report
     matches_running: bool = False

@@ -144,7 +144,7 @@ def _choice_parts(cluster: ClusterContext, change: ConfChange, *, doubted: bool)
     """Yields the steps for both cases: the file is wrong, or it is right. If a rule warns about the file
     (`doubted`), hadoctor may only restore it from another node; otherwise it may only activate it."""
     if cluster.proxmox:
-        yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf, CONF)
+        yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf_path, CONF)
         yield "If they are the same, reload it: corosync-cfgtool -R"
     elif cluster.peers:
         restore = script(cluster, peer_copy(cluster, change.corosync))
@@ -185,7 +185,7 @@ def correct_errors(
         )
         if fatal:
             fixed = _best_fix(context, data, fatal, cluster)
-            model = parse_conf(fixed.data, context.targets)
+            model = parse_conf(fixed.new, context.targets)
             if model and not cluster.peers:
                 # The nodes can only be read from the corrected file.
                 local = local_name(model, interfaces, identity, names)
@@ -270,7 +270,7 @@ def apply_fixes(
 ) -> ConfFix:
     """Returns the text with the fixes of these findings, and with a higher config_version if it is set."""
     # Check it under its real path, as some fixes differ for the file of Proxmox VE.
-    check = make_checker(cluster.conf, select_rules((), ()), context.targets)
+    check = make_checker(cluster.conf_path, select_rules((), ()), context.targets)
     wanted = {(reported.code, reported.severity) for reported in findings}
     before = check(data)
     result = fix(data, check, kinds, lambda item, _, after: (item.code, item.severity) in wanted)
@@ -297,11 +297,11 @@ def change_procedure(
     cluster: ClusterContext,
     *first: Part,
 ) -> Procedure:
-    new = parse_conf(fixed.data, context.targets)
+    new = parse_conf(fixed.new, context.targets)
     change = _change(context, fixed, needs_of(differences(new, running) if new else ()), cluster)
     verb = "correct" if fixed.matches_running else "change"
     procedure = context.procedure(
-        f"{verb} {cluster.conf}{'' if cluster.proxmox else ' on all nodes'}",
+        f"{verb} {cluster.conf_path}{'' if cluster.proxmox else ' on all nodes'}",
         SAME_FILE,
         *first,
         *(["If all nodes have this error, correct it on all nodes:"] if first else []),
@@ -321,16 +321,16 @@ def needs_of(drift: tuple[Difference, ...]) -> Requires:
 def _change(
     context: Context, fixed: ConfFix, needs: Requires, cluster: ClusterContext
 ) -> ConfChange:
-    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.data))
+    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.new))
     key = (new_key(new, cluster),) if before and new and _needs_key(before, new) else ()
-    return ConfChange(fixed.old, fixed.data, needs, context.targets.corosync, key)
+    return ConfChange(fixed.old, fixed.new, needs, context.targets.corosync, key)
 
 
 def _certificate_lines(
     context: Context, fixed: ConfFix, stack: Stack, cluster: ClusterContext
 ) -> Iterator[str]:
     """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
-    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.data))
+    before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.new))
     tls = "quorum.device.net.tls"
     lacks_certificates = cluster.has_quorum_device and not stack.device_certified
     if lacks_certificates and before and new and new.text(tls) != before.text(tls):
@@ -479,7 +479,7 @@ def prepare_upgrade(
     edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
     new = with_next_version(context, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
-    check = make_checker(cluster.conf, select_rules((), ()), context.targets)
+    check = make_checker(cluster.conf_path, select_rules((), ()), context.targets)
     fixed = ConfFix(data, new, check(data), check(new))
     if not new_errors(fixed.before, fixed.after):
         yield change_procedure(context, fixed, cures, running, stack, cluster)

@@ -160,7 +160,12 @@ def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
         "store the journal on disk",
         *and_reload(_RESTART_JOURNALD, *context.new_file(path, _PERSISTENT)),
         # A journal that started in memory moves to disk only on request.
-        Run(("journalctl", "--flush"), ("journalctl", "--version"), limit=60.0, harmless=True),
+        Run(
+            ("journalctl", "--flush"),
+            ("journalctl", "--version"),
+            limit=60.0,
+            undo_is_harmless=True,
+        ),
         cures=cures,
         disruption=Disruption.RELOAD
         if journal.storage in ("volatile", "none")
@@ -455,7 +460,7 @@ def _enable_sysctl(
     yield context.repair(
         title,
         *context.new_file(path, f"# hadoctor:{cures[0].code}\n{name} = 1\n".encode()),
-        Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), harmless=True),
+        Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), undo_is_harmless=True),
         cures=cures,
         disruption=disruption,
         risk=risk,

@@ -112,7 +112,7 @@ def _order_after_network(context: Context, reported: Reported) -> Repairs:
 
 def _enable_wait_online(context: Context, unit: str, reported: Reported) -> Repairs:
     known = states(context.world, unit)
-    if unit in known and known[unit].file == "disabled":
+    if unit in known and known[unit].file_state == "disabled":
         yield context.repair(
             f"wait for the network at boot ({unit})",
             enable(known[unit].name or unit),

@@ -57,14 +57,14 @@ class ClusterContext(NamedTuple):
         return (self.local, *self.peers) if self.local else self.peers
 
     @property
-    def conf(self) -> str:
+    def conf_path(self) -> str:
         return PROXMOX_CONF if self.proxmox else CONF
 
     @property
     def conf_hint(self) -> str:
         """Returns a phrase for messages: the path of the file to edit, and what else the edit needs."""
         also = " (and increase its config_version)" if self.proxmox else " on all nodes"
-        return f"{self.conf}{also}"
+        return f"{self.conf_path}{also}"
 
     @property
     def nodes(self) -> tuple[str, ...]:

@@ -24,17 +24,17 @@ def and_reload(command: Argv, *steps: Step) -> tuple[Step, ...]:
     """Returns the steps, followed by a command that activates them. The command must also run after their
     undo, so it is the undo of a first step that changes nothing."""
     return (
-        Run(NO_OP, command, limit=60.0, harmless=True),
+        Run(NO_OP, command, limit=60.0, undo_is_harmless=True),
         *steps,
-        Run(command, NO_OP, limit=60.0, harmless=True),
+        Run(command, NO_OP, limit=60.0, undo_is_harmless=True),
     )
 
 
 class UnitState(NamedTuple):
-    """The state of a unit. `file` is its UnitFileState, and `active` its ActiveState."""
+    """The state of a unit, in the terms of `systemctl show`."""
 
-    file: str = ""
-    active: str = ""
+    file_state: str = ""
+    active_state: str = ""
     result: str = ""  # systemd's Result, such as `start-limit-hit`
     masked: bool = False
     name: str = ""
@@ -49,9 +49,9 @@ def enable(unit: str) -> Run:
         ("systemctl", "enable", unit),
         undo,
         done=is_enabled,
-        links=LINK_FOLDERS,
+        link_folders=LINK_FOLDERS,
         limit=60.0,
-        harmless=True,
+        undo_is_harmless=True,
     )
 
 
@@ -60,7 +60,13 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
     words = ("--runtime", unit) if runtime else (unit,)
     links = ("/run/systemd/system",) if runtime else LINK_FOLDERS
     undo = ("systemctl", "enable", *words)
-    return Run(("systemctl", "disable", *words), undo, links=links, limit=60.0, harmless=True)
+    return Run(
+        ("systemctl", "disable", *words),
+        undo,
+        link_folders=links,
+        limit=60.0,
+        undo_is_harmless=True,
+    )
 
 
 def also_units(world: World, *units: str) -> Iterator[str]:
@@ -79,17 +85,23 @@ def also_units(world: World, *units: str) -> Iterator[str]:
 def start(unit: str) -> Run:
     active = ("systemctl", "is-active", "--quiet", unit)
     return Run(
-        ("systemctl", "start", unit), ("systemctl", "stop", unit), active, limit=60.0, harmless=True
+        ("systemctl", "start", unit),
+        ("systemctl", "stop", unit),
+        active,
+        limit=60.0,
+        undo_is_harmless=True,
     )
 
 
 def stop(unit: str) -> Run:
-    return Run(("systemctl", "stop", unit), ("systemctl", "start", unit), limit=60.0, harmless=True)
+    return Run(
+        ("systemctl", "stop", unit), ("systemctl", "start", unit), limit=60.0, undo_is_harmless=True
+    )
 
 
 def reset_failed(unit: str, state: UnitState) -> tuple[Step, ...]:
     """Returns the step that must precede the start of a unit that systemd has given up on."""
-    if state.result == "start-limit-hit" or state.active == "failed":
+    if state.result == "start-limit-hit" or state.active_state == "failed":
         return (Run(("systemctl", "reset-failed", unit)),)
     return ()
 

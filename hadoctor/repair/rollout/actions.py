@@ -394,7 +394,7 @@ class RolloutRun(NamedTuple):
         return without_tasks(tasks_of(self.rollout), self.forward.done)
 
     @property
-    def order(self) -> bytes:
+    def encoded_order(self) -> bytes:
         """Returns what the run was ordered to do, encoded: the part of the record that never changes."""
         return encode([self.title, self.rollout, self.properties])
 
@@ -451,7 +451,8 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
         others = [
             node
             for node in run.rollout.nodes
-            if node in stored and (node not in copies or copies[node].order != run.order)
+            if node in stored
+            and (node not in copies or copies[node].encoded_order != run.encoded_order)
         ]
         if others:
             why = why or f"{others[0]} does not have the same record"

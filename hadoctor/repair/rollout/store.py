@@ -44,7 +44,7 @@ class Store:
         records = ((name, self._read(name, _RECORD_FILE)) for name in latest)
         return {name: data for name, data in records if data is not None}
 
-    def new(self, identity: str, number: int) -> bytes | None:
+    def staged(self, identity: str, number: int) -> bytes | None:
         """Returns the staged version of a file, if there is one."""
         return self._read(identity, f"{number:d}.after")
 
@@ -53,7 +53,7 @@ class Store:
 
     def put(self, identity: str, number: int, path: str, mode: int) -> None:
         """Backs up and replaces the file. A secret or new file gets `mode`; others keep their access."""
-        new, file = self.new(identity, number), disk.read_file(path)
+        new, file = self.staged(identity, number), disk.read_file(path)
         if new is None:
             raise RefusedError(f"{path}: the new version is missing")
         if self._read(identity, f"{number:d}.json") is None:
@@ -86,7 +86,7 @@ class Store:
         """Raises RefusedError if somebody else has changed the file since it was saved."""
         if self._read(identity, f"{number:d}.json") is not None:
             file = disk.read_file(path)
-            known = (self._read(identity, f"{number:d}.before"), self.new(identity, number))
+            known = (self._read(identity, f"{number:d}.before"), self.staged(identity, number))
             if (file.data if file else None) not in known:
                 raise RefusedError(f"{path}: changed since the repair")
 

@@ -291,27 +291,26 @@ class Row(NamedTuple):
     id: str
     kind: str
     """The agent, or `group`, with the clone around it."""
-    names: tuple[str, ...] = ()
+    clone_ids: tuple[str, ...] = ()
     """The ids of the clones that this row also represents."""
-    heading: bool = False
+    is_group: bool = False
     """Whether this is a group, of which only the members have cells."""
     is_nested: bool = False
     """Whether the resource is inside a group or bundle, and therefore indented."""
     constraints: tuple[str, ...] = ()
     """The constraints of the resource as text."""
-    lines: tuple[str, ...] = ()
+    line_classes: tuple[str, ...] = ()
     """The CSS classes of each segment of a constraint line in this row."""
 
 
 class RowDependency(NamedTuple):
-    """An order or colocation between two resources. `line` is the CSS class of its line, or empty if none
-    is drawn."""
+    """An order or colocation between two resources. `line_class` is empty if no line is drawn for it."""
 
     dependent: Resource
     primary: Resource
     words: str
     """The constraint as text, such as `after db`."""
-    line: str
+    line_class: str
 
 
 def rows(pacemaker: Pacemaker) -> list[Row]:
@@ -322,22 +321,22 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
         for resource in top.walk()
         if not _is_clone(resource)
     ]
-    index = {name: n for n, row in enumerate(table_rows) for name in (row.id, *row.names)}
+    index = {name: n for n, row in enumerate(table_rows) for name in (row.id, *row.clone_ids)}
     words: list[list[str]] = [[] for _ in table_rows]
     spans = set()
     for dependency in dependencies:
         if dependency.dependent.id in index and dependency.primary.id in index:
             start, end = index[dependency.primary.id], index[dependency.dependent.id]
             words[end].append(dependency.words)
-            if dependency.line and start != end:
-                spans.add((abs(end - start), start, end, dependency.line))
+            if dependency.line_class and start != end:
+                spans.add((abs(end - start), start, end, dependency.line_class))
     lanes: list[dict[int, str]] = [{} for _ in range(MAX_LANES)]
     # A span begins with its length, so short lines get the lanes first.
     for _, start, end, style in sorted(spans):
         _draw_line(lanes, start, end, style)
     return [
         row._replace(
-            constraints=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane)
+            constraints=tuple(words[n]), line_classes=tuple(lane[n] for lane in lanes if n in lane)
         )
         for n, row in enumerate(table_rows)
     ]
@@ -371,7 +370,7 @@ def _row(resource: Resource) -> Row:
         resource.id,
         f"{kind}, clone {clone.id}" if clone else kind,
         (clone.id,) if clone else (),
-        heading=resource.kind == "group",
+        is_group=resource.kind == "group",
         # `clone` is the parent or None, so the two only differ if the parent is not a clone.
         is_nested=parent is not clone,
     )
@@ -442,7 +441,7 @@ def _sort_resources(
         dependent, primary = dependency.dependent.outermost, dependency.primary.outermost
         # `_dependencies` yields the orders first, so an order wins against a colocation in the other
         # direction.
-        if dependency.line and dependent not in prerequisites.get(primary, ()):
+        if dependency.line_class and dependent not in prerequisites.get(primary, ()):
             prerequisites.setdefault(dependent, []).append(primary)
             dependents.setdefault(primary, []).append(dependent)
     # `waiting` is a stack, with the fence devices at the bottom so that they come last. `path` follows the

@@ -120,7 +120,7 @@ def _node_heading(name: str, all_views: Sequence[View], *, degraded: bool) -> Ht
 def _table_row(
     row: Row, cells: Cells, columns: Sequence[str], severities: Mapping[str, Severity]
 ) -> Html:
-    ids = [name for name in (row.id, *row.names) if name in severities]
+    ids = [name for name in (row.id, *row.clone_ids) if name in severities]
     flag = ""
     if ids:
         worst = max(severities[name] for name in ids)
@@ -139,7 +139,7 @@ def _table_row(
     )
     head = tag(
         "th",
-        *(tag("i", class_=line) for line in row.lines),
+        *(tag("i", class_=line) for line in row.line_classes),
         tag("span", row.id),
         " ",
         _mark("em", cells.status),
@@ -152,7 +152,7 @@ def _table_row(
         _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY_CELL
         for column in columns
     )
-    row_class = "group" if row.heading else "inner" if row.is_nested else ""
+    row_class = "group" if row.is_group else "inner" if row.is_nested else ""
     return tag("tr", head, *marks, class_=row_class)
 
 
@@ -167,7 +167,7 @@ def _legend(all_views: Sequence[View], table_rows: Sequence[Row]) -> Html:
     items = [
         join(_mark("span", mark), " ", words) for mark, words in LEGEND.items() if mark in used
     ]
-    if any(row.lines for row in table_rows):
+    if any(row.line_classes for row in table_rows):
         items += [
             join(tag("i", class_="order"), "order"),
             join(tag("i", class_="with"), "colocation"),
