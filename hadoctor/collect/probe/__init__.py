@@ -7,8 +7,8 @@
 * `declarations` finds the probes, `gather` runs them in parallel, and `watched_world` makes a fact Unknown
   if one of its queries got no answer. `node` runs all probes on a node, and asks further questions if
   `trouble` finds any. `settled_state` asks those for planned work.
-* `commands`, `config_files`, `counters`, `xml_output`, `crm_mon_xml`, `local_cluster` and `logins` serve
-  several probes.
+* `commands`, `config_files`, `counters`, `xml_output`, `crm_mon_xml`, `local_cluster`, `logins` and
+  `config_tests` help the probes.
 * `applications/`, `boot`, `clock/`, `configuration`, `corosync`, `fencing/`, `files/`, `firewall`,
   `host/`, `identity/`, `log/`, `network/`, `outage/`, `pacemaker`, `pings/`, `replicas`, `routes/`,
   `systemd/` and `takeover` each cover one topic. They list their probes in `PROBES`, and the commands and

@@ -82,7 +82,7 @@ def pings(world: World) -> Pings | Unknown:
         ping = ping._replace(own=route.own, node=names[route.peer_in_nodelist])
         macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
         # Some networks answer no ARP probes. So if the peer answers pings, the lack of an ARP answer says
-        # nothing, and `macs` stays unknown.
+        # nothing.
         known = on_link.get(ping.peer) in replies.interfaces and (macs or not ping.answered)
         return ping._replace(macs=macs) if known else ping
 

@@ -1,11 +1,8 @@
 """Finds what each resource needs in order to start on this node, and whether it is there.
 
-A `Need` is one such requirement: a file, program, unit, account, address, port or passed configuration test.
-Its `problem` is empty if it is met, and `unchecked` says why it could not be checked. A `certain` problem
-prevents a start even if the active node has it too.
-
-Every node lists the needs of all resources. `start_obstacles` then compares a
-standby with the active node, so that a wrong guess about a need raises no alarm."""
+A `Need` is one such requirement: a file, program, unit, account, address, port or passed configuration
+test. Every node lists the needs of all resources. `start_obstacles` then compares a standby with the
+active node, so that a wrong guess about a need raises no alarm."""
 
 from __future__ import annotations
 
@@ -102,7 +99,7 @@ _SANDBOX_ERROR = re.compile(
     r"|read-only file|no space left|no such device|(?<![\w.-])/(?:var/run|run|sys|dev|tmp)/"
 )
 """Matches the errors that the sandbox itself can cause."""
-_CONFIG_ERROR = re.compile(
+CONFIG_ERROR = re.compile(
     r"(?i)\b(?:unknown|unrecognized|invalid|unexpected|duplicate|bad directive|syntax error,? (?:in|near)"
     r"|not allowed|not terminated|contains errors|without preceding group|argument must|couldn't be parsed)"
 )
@@ -522,8 +519,8 @@ class _NodeInspector:
         result = self.world.on_node(run_isolated, command, user, self.hidden_folders)
         if isinstance(result, Unknown):
             return need._replace(unchecked=result.why)
-        need = _judge_test(need, result, needs)
-        if any(map(_CONFIG_ERROR.search, need.lines)) and self._has_accepted(
+        need = judge_config_test(need, result, needs)
+        if any(map(CONFIG_ERROR.search, need.lines)) and self._has_accepted(
             resource, tester, settings
         ):
             why = "the service runs with a configuration that its test rejects, so it has other options"
@@ -561,12 +558,12 @@ class _NodeInspector:
         return ""
 
 
-def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
+def judge_config_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
     """Returns the need for a test with its result, without the errors that are due to the sandbox."""
     if not result.code or any(END_OF_TEST in line for line in result.errors):
         return need
     # The `value` of a file's need is set if the file is on shared storage, which the sandbox lacks.
-    # `result.absent` alone would miss a path that leads there by way of a link.
+    # The list of its mounts alone would miss a path that leads there by way of a link.
     absent = [
         *result.absent,
         *(
@@ -587,7 +584,7 @@ def _judge_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
         if file_need.kind is NeedKind.FILE and file_need.problem
     ]
     certain = any(
-        _CONFIG_ERROR.search(line) or any(name in line for name in broken) for line in real
+        CONFIG_ERROR.search(line) or any(name in line for name in broken) for line in real
     )
     if not certain and real != result.errors:
         return need._replace(

@@ -72,7 +72,7 @@ class Event(NamedTuple):
     values: Mapping[str, str] = {}
     """The named parts of the message."""
     before: tuple[str, ...] = ()
-    """The lines that corosync logged just before this one, if the kind has a `context` in the catalogue."""
+    """The lines that corosync logged just before this one, if the catalogue asks for them."""
     number: int = 0
     """The line number in the file; 0 if it is not known."""
     program: str = ""
@@ -149,8 +149,8 @@ RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
 UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
 """The kinds for lines that look like trouble, but that the catalogue cannot explain."""
-MAX_UNRECOGNISED_LINES = 5
-MAX_UNRECOGNISED_PER_PROGRAM = 3
+MAX_UNREAD_LINES = 5
+MAX_UNREAD_PER_PROGRAM = 3
 """How many such lines are quoted, in all and of one program. The same limit applies to each agent."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
@@ -299,15 +299,12 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
     for _, record, quotes in suspects:
         if quotes:
             complaints += quotes
-        elif (
-            quoted.total() < MAX_UNRECOGNISED_LINES
-            and quoted[record.program] < MAX_UNRECOGNISED_PER_PROGRAM
-        ):
+        elif quoted.total() < MAX_UNREAD_LINES and quoted[record.program] < MAX_UNREAD_PER_PROGRAM:
             quoted[record.program] += 1
             complaints.append(
                 _quote(UNKNOWN_ERROR, record, strip_log_prefix(after_level(record.line)))
             )
-    return complaints[: MAX_UNRECOGNISED_LINES * MAX_QUOTED_LINES]
+    return complaints[: MAX_UNREAD_LINES * MAX_QUOTED_LINES]
 
 
 def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complaint:

@@ -167,7 +167,7 @@ class Watchdog(NamedTuple):
     """Whether it is armed; None if the driver does not report it."""
     timeout: int = 0
     longest: int = 0
-    """max_timeout; 0 if there is no known limit."""
+    """The longest timeout that it supports; 0 if there is no known limit."""
 
     @property
     def is_softdog(self) -> bool:
