@@ -34,11 +34,11 @@ def delete(node: Pair | Junk | Comment | Section) -> Edit:
 def _comments(section: Section) -> list[Comment]:
     """Returns the comments of a section and its subsections, in file order."""
     comments: list[Comment] = []
-    todo = [section]
-    while todo:
-        for child in todo.pop().children:
+    pending = [section]
+    while pending:
+        for child in pending.pop().children:
             if isinstance(child, Section):
-                todo.append(child)
+                pending.append(child)
             elif isinstance(child, Comment):
                 comments.append(child)
     return sorted(comments, key=lambda comment: comment.start)

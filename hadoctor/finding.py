@@ -218,10 +218,6 @@ class Reported(NamedTuple):
         return self.code.startswith(codes) or self.group.startswith(codes)
 
 
-# Hints: evidence that no rule has judged, such as changes before a problem began and differences between
-# nodes.
-
-
 class HintKind(Enum):
     CHANGE = "change"
     DIFFERENCE = "difference"

@@ -1,7 +1,7 @@
 """Parses corosync.conf into a tree with positions. Any input gives a tree and a list of problems.
 
-The grammar finds the lines and nests the sections (`grammars/corosync.lark`). This module reads the content
-of each line and reports its errors."""
+The grammar finds the lines and nests the sections (`grammars/corosync.lark`). This module builds the
+nodes from these lines, and reports their errors."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def parse(source: Source, target: Target = DEFAULT) -> Document:
 
 
 class _ConfTreeBuilder:
-    """Builds the nodes of `syntax.tree` from Lark's tree, and collects the problems."""
+    """Builds sections and pairs from Lark's tree, and collects the problems."""
 
     def __init__(self, source: Source, reader: LineReader) -> None:
         self.source = source
@@ -89,10 +89,10 @@ class _ConfTreeBuilder:
                 stack.pop()
         return self.root
 
-    def problem(
-        self, kind: SyntaxProblemKind, start: int, end: int, *, refused: bool = True
+    def report(
+        self, kind: SyntaxProblemKind, start: int, end: int, *, rejects_file: bool = True
     ) -> None:
-        self.problems.append(Problem(kind, Span(self.source, start, end), refused))
+        self.problems.append(Problem(kind, Span(self.source, start, end), rejects_file))
 
     def pair(self, line: Token) -> Pair:
         start = line.start_pos or 0
@@ -108,16 +108,18 @@ class _ConfTreeBuilder:
             start + max(value_start, len(content)),
         )
         if key_start == key_end and self.reader.refuses_empty_key:
-            # `span[1:]` is the start and the end.
-            self.problem(SyntaxProblemKind.EMPTY_KEY, *pair.span[1:])
+            self.report(SyntaxProblemKind.EMPTY_KEY, pair.span.start, pair.span.end)
         return pair
 
     def junk(self, line: Token) -> Junk:
         start = line.start_pos or 0
         node = self.last_junk = Junk(self.source, start, start + len(line))
         if line.type == "JUNK":
-            self.problem(
-                SyntaxProblemKind.NOT_A_DIRECTIVE, *node.span[1:], refused=self.reader.strict
+            self.report(
+                SyntaxProblemKind.NOT_A_DIRECTIVE,
+                node.span.start,
+                node.span.end,
+                rejects_file=self.reader.strict,
             )
         return node
 
@@ -129,15 +131,15 @@ class _ConfTreeBuilder:
         name = self.source.text[start + name_start : start + name_end]
         if self.reader.strict and not name:
             brace = start + content.index("{")
-            self.problem(SyntaxProblemKind.NO_SECTION_NAME, brace, brace + 1)
+            self.report(SyntaxProblemKind.NO_SECTION_NAME, brace, brace + 1)
             name = self.word_above(start)
         if after_brace < len(content):
             end = start + len(content)
-            self.problem(
+            self.report(
                 SyntaxProblemKind.TEXT_AFTER_OPEN,
                 start + after_brace,
                 end,
-                refused=self.reader.strict,
+                rejects_file=self.reader.strict,
             )
         section = Section(
             self.source, name, start, start + len(line), start + name_start, start + name_end
@@ -160,7 +162,7 @@ class _ConfTreeBuilder:
         start = line.start_pos or 0
         # `_with_extra_closes` repeats a line for each section that it ends; check its text only once.
         if start != self.last_brace:
-            self.text_around(start, line)
+            self.check_text_around_brace(start, line)
         self.last_brace = start
         if section is not self.root:
             section.close_start, section.close_end = start, start + len(line)
@@ -172,7 +174,7 @@ class _ConfTreeBuilder:
                 Problem(SyntaxProblemKind.STRAY_CLOSE, Span(self.source, brace, brace + 1))
             )
 
-    def text_around(self, start: int, line: Token) -> None:
+    def check_text_around_brace(self, start: int, line: Token) -> None:
         """Reports text next to a closing brace, or a second brace."""
         content = self.reader.content(line).lstrip(BLANKS)
         if content == "}":
@@ -197,11 +199,6 @@ class _ConfTreeBuilder:
             Problem(SyntaxProblemKind.UNCLOSED, section.head_span) for section in unclosed
         ]
 
-
-# Finds the start and end of names, keys and values on a line of corosync.conf, by release.
-#
-# This follows the daemon's own parser; each release was tested. It strips one newline, one carriage
-# return, then blanks. Blanks are spaces and tabs, and since 3.1.8 also the single byte 0xA0.
 
 BLANKS = " \t"
 
@@ -272,12 +269,6 @@ class LineReader(NamedTuple):
         return start, end, value_start
 
 
-# Splits a corosync.conf into lines as one release of the daemon reads them: the tokens for the
-# grammar.
-#
-# Releases differ on lines that are too long for the daemon's buffer, on lines with a NUL byte, and on
-# several braces on one line.
-
 LINE_BUFFER_SIZE = 511
 """The size of the daemon's line buffer in bytes, including the line end."""
 
@@ -344,13 +335,6 @@ def _with_extra_closes(line: Token) -> Iterator[Token]:
         yield make_token("CLOSE", line, line.start_pos or 0)
 
 
-# Finds missing and surplus braces by indentation.
-#
-# The daemon only counts braces and reports an error at the end of the file. But people indent: after
-# a section without a closing brace, the next line is indented no deeper than the head of that
-# section. Missing braces are added here, so that the grammar nests the sections as the author
-# intended. The result is used for hints and further parsing, never to decide what the daemon does.
-
 TOP_LEVEL_SECTIONS = frozenset(
     ("totem", "nodelist", "quorum", "logging", "system", "uidgid", "nozzle", "resources", "service")
 )
@@ -385,7 +369,7 @@ def close_by_indentation(
             inserter.close(line, source)
         inserter.lines.append(line)
     for open_section in inserter.stack:
-        inserter.unclosed(open_section)
+        inserter.report_unclosed(open_section)
     return inserter.lines, inserter.problems
 
 
@@ -395,7 +379,7 @@ class _OpenSection:
     def __init__(self, section: Section) -> None:
         self.section = section
         self.indent = section.indent
-        self.indented: bool | None = None
+        self.has_indented_content: bool | None = None
         """Whether its content is indented deeper than its head; None if it has no content yet."""
 
 
@@ -409,11 +393,11 @@ class _BraceInserter:
         self.lines: list[Token] = []
         self.problems: list[Problem] = []
         self.stack: list[_OpenSection] = []
-        self.early: Section | None = None
+        self.closed_too_early: Section | None = None
         """The first section whose closing brace is not indented like its head."""
 
     def open(self, line: Token, section: Section) -> None:
-        self.leave(line, section.indent, section.head_span)
+        self.end_outdented_sections(line, section.indent, section.head_span)
         # A top-level section that is not indented deeper also ends the open sections, even if their content
         # is not indented.
         while (
@@ -423,56 +407,58 @@ class _BraceInserter:
             and section.name in TOP_LEVEL_SECTIONS
             and section.name not in SUBSECTIONS.get(self.stack[-1].section.name, ())
         ):
-            self.end(line, section.head_span)
-        self.content(section.indent)
+            self.insert_brace(line, section.head_span)
+        self.note_content_indent(section.indent)
         self.stack.append(_OpenSection(section))
 
     def pair(self, line: Token, source: Source) -> None:
         start, indent = line.start_pos or 0, _indent(line)
-        self.leave(line, indent, Span(source, start + indent, start + len(line.rstrip())))
-        self.content(indent)
+        self.end_outdented_sections(
+            line, indent, Span(source, start + indent, start + len(line.rstrip()))
+        )
+        self.note_content_indent(indent)
 
-    def content(self, indent: int) -> None:
+    def note_content_indent(self, indent: int) -> None:
         """Records whether the first line inside the innermost section is indented deeper than its head."""
-        if self.stack and self.stack[-1].indented is None:
-            self.stack[-1].indented = indent > self.stack[-1].indent
+        if self.stack and self.stack[-1].has_indented_content is None:
+            self.stack[-1].has_indented_content = indent > self.stack[-1].indent
 
-    def leave(self, line: Token, indent: int, at: Span) -> None:
+    def end_outdented_sections(self, line: Token, indent: int, at: Span) -> None:
         """Ends the sections that a line with this indentation cannot be inside."""
-        while self.deeper_than(indent - 1):
-            self.end(line, at)
+        while self.is_open_deeper_than(indent - 1):
+            self.insert_brace(line, at)
 
-    def deeper_than(self, indent: int) -> bool:
+    def is_open_deeper_than(self, indent: int) -> bool:
         """Returns whether the head of the innermost section is indented deeper than `indent`. Returns False
         if no brace is missing, or if the content of that section is not indented, as its indentation then
         says nothing."""
         if not self.has_unclosed or not self.stack:
             return False
         innermost = self.stack[-1]
-        return innermost.indent > indent and bool(innermost.indented)
+        return innermost.indent > indent and bool(innermost.has_indented_content)
 
     def close(self, line: Token, source: Source) -> None:
         start, indent = line.start_pos or 0, _indent(line)
-        while len(self.stack) > 1 and self.deeper_than(indent):
-            self.end(line, Span(source, start, start + len(line.removesuffix("\n"))))
+        while len(self.stack) > 1 and self.is_open_deeper_than(indent):
+            self.insert_brace(line, Span(source, start, start + len(line.removesuffix("\n"))))
         if self.stack:
             ended = self.stack.pop()
-            if ended.indent != indent and self.early is None:
-                self.early = ended.section
+            if ended.indent != indent and self.closed_too_early is None:
+                self.closed_too_early = ended.section
             return
         # No section is open, so this brace is surplus. The likely cause is an earlier brace that ended its
         # section too soon.
         brace = Span(source, start + indent, start + indent + 1)
         if not self.problems or self.problems[-1].at != brace:
-            cause = self.early.head_span if self.early else None
+            cause = self.closed_too_early.head_span if self.closed_too_early else None
             self.problems.append(Problem(SyntaxProblemKind.STRAY_CLOSE, brace, True, cause))
 
-    def end(self, line: Token, at: Span) -> None:
+    def insert_brace(self, line: Token, at: Span) -> None:
         """Ends the innermost section before this line, because its brace is missing."""
         self.lines.append(make_token("CLOSE", "", line.start_pos or 0))
-        self.unclosed(self.stack.pop(), at)
+        self.report_unclosed(self.stack.pop(), at)
 
-    def unclosed(self, open_section: _OpenSection, at: Span | None = None) -> None:
+    def report_unclosed(self, open_section: _OpenSection, at: Span | None = None) -> None:
         """Reports a section without a closing brace. `at` is the line before which the brace belongs."""
         self.problems.append(
             Problem(SyntaxProblemKind.UNCLOSED, open_section.section.head_span, True, at)

@@ -1,9 +1,8 @@
-"""Texts that are put together from another text and know where each byte came from, and the comments that
-address hadoctor.
+"""Texts that are put together from another text and know where each byte came from.
 
-The commands in a runbook, a template with values filled in, and the corosync.conf that `pcs cluster setup`
-writes are derived texts. Readers and rules treat them like any other source. The engine then moves each
-finding to its place in the user's file."""
+The commands in a runbook, a template with values filled in, and the corosync.conf that `pcs cluster
+setup` writes are derived texts. Readers and rules treat them like any other source. The engine then
+moves each finding to its place in the user's file."""
 
 from __future__ import annotations
 
@@ -215,29 +214,25 @@ def relocate_finding(finding: Finding) -> Finding:
         at=origin(finding.at),
         notes=tuple(note._replace(at=origin(note.at)) for note in finding.notes),
         fix=fix,
-        # A finding about a difference between two files has a mirror: the same finding in the other file.
         mirror=finding.mirror and relocate_finding(finding.mirror),
     )
 
 
-def relocate_remark(remark: Remark) -> Remark:
+def relocate_remark(comment: Remark) -> Remark:
     """Returns the comment with its place and lines in the user's file."""
-    source = remark.at.source
+    source = comment.at.source
     starts = source.line_starts
-    first, last = (min(line, len(starts)) for line in (remark.first, remark.last))
+    first, last = (min(line, len(starts)) for line in (comment.first, comment.last))
     end = starts[last - 1] + len(source.line_bytes(last))
     lines = origin(Span(source, starts[first - 1], end))
-    return Remark(remark.text, origin(remark.at), lines.line, lines.last.line)
+    return Remark(comment.text, origin(comment.at), lines.line, lines.last.line)
 
-
-# Comments that address hadoctor, such as suppressions, in any of the languages.
 
 REMARK_PREFIX = b"hadoctor:"
 
 
 class Remark(NamedTuple):
-    """A comment that addresses hadoctor. It applies to the lines from `first` to `last`, which follow
-    it."""
+    """A `hadoctor:` comment, such as `# hadoctor: ignore[TOT006]`. It applies to some lines below it."""
 
     text: str
     at: Span
@@ -246,16 +241,16 @@ class Remark(NamedTuple):
 
 
 def corosync_remarks(document: Document) -> tuple[Remark, ...]:
-    """Returns the comments of a corosync.conf that address hadoctor. Each applies to the next line that is
+    """Returns the `hadoctor:` comments of a corosync.conf. Each applies to the next line that is
     neither a comment nor blank."""
     if REMARK_PREFIX not in document.source.data:
         return ()
-    remarks = []
+    suppression_comments = []
     for comment in _comments(document.root):
         if REMARK_PREFIX.decode() in comment.text:
             line = _next_line(comment)
-            remarks.append(Remark(comment.text, comment.span, line, line))
-    return tuple(remarks)
+            suppression_comments.append(Remark(comment.text, comment.span, line, line))
+    return tuple(suppression_comments)
 
 
 def _comments(root: Section) -> Iterator[Comment]:

@@ -1,4 +1,4 @@
-"""Parses the commands, rule expressions and configuration output of pcs, with positions."""
+"""Parses pcs commands into words and options, with positions."""
 
 from __future__ import annotations
 
@@ -9,8 +9,6 @@ from typing import Any, NamedTuple, cast
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.syntax import parser_for
 from hadoctor.syntax.element import NOWHERE, Value
-
-# Commands of pcs: their words and options.
 
 _QUOTING = re.compile(r"""\\\r?\n|\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)\"""")
 """Matches a continued line, an escaped character (group 1), or the text in single quotes (2) or double
@@ -153,8 +151,6 @@ def unquote_word(word: str) -> str:
     return _QUOTING.sub(unquote_match, word)
 
 
-# Rule expressions of pcs.
-
 MAX_RULE_DEPTH = 30
 """The maximum nesting depth of `and` and `or`. Each level makes the generated ids longer."""
 _RULE_PART = re.compile(r"[()]|[^\s()]+")
@@ -173,7 +169,7 @@ class RuleError(Exception):
 
 
 class Expression(NamedTuple):
-    """An element of a rule, without its id. For the tag `rule`, `inside` has the operands."""
+    """An element of a rule, without its id. The children of a `rule` element are its operands."""
 
     tag: str
     attributes: Mapping[str, Word | str]
@@ -189,26 +185,27 @@ def parse_expression(words: Sequence[Word]) -> Expression:
     from lark import UnexpectedInput
 
     pattern = _RULE_PART if len(words) == 1 else _PARENTHESIS_OR_TEXT
-    parts: dict[int, Word] = {}
+    words_by_offset: dict[int, Word] = {}
     end = 0
     for word in words:
         for part in _split_word(word, pattern):
-            parts[end] = part
+            words_by_offset[end] = part
             end += len(part.text) + 1
-    if not parts:
+    if not words_by_offset:
         raise RuleError("the rule is empty", words[0].at)
-    # The grammar splits at blanks, so those inside a part are replaced. `parts` maps each offset in `text` to
-    # the original word.
-    text = " ".join(part.text.replace(" ", "_") for part in parts.values())
+    # The grammar splits at blanks, so those inside a part are replaced.
+    text = " ".join(part.text.replace(" ", "_") for part in words_by_offset.values())
     try:
         tree = parser_for("pcs_rule").parse(text)
     except UnexpectedInput as error:
         token: Any = getattr(error, "token", None)
         if token is None or token.type == "$END":
-            raise RuleError("the rule is incomplete", parts[max(parts)].at) from None
-        unexpected = parts[token.start_pos]
+            raise RuleError(
+                "the rule is incomplete", words_by_offset[max(words_by_offset)].at
+            ) from None
+        unexpected = words_by_offset[token.start_pos]
         raise RuleError(f"unexpected '{unexpected.text}' in the rule", unexpected.at) from None
-    return _compound_expression(tree, parts, 0)
+    return _compound_expression(tree, words_by_offset, 0)
 
 
 def _split_word(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
@@ -320,8 +317,6 @@ def _pair_attributes(words: Sequence[Word]) -> dict[str, Word | str]:
 def _lower(word: Word) -> Word:
     return word.with_text(word.text.lower())
 
-
-# The output of `pcs config`, as lines with indentation, label and words.
 
 _FILLER = "\x01"
 """A filler that replaces the characters added by line wrapping, so that all offsets stay valid."""
@@ -448,21 +443,20 @@ def _unwrap_lines(text: str) -> str:
     lengths = [len(row.rstrip("\r")) for row in rows]
     indents = [length - len(row) for length, row in zip(lengths, stripped, strict=True)]
     margin = min((indent for indent, row in zip(indents, stripped, strict=True) if row), default=0)
-    # `line_start` is the index of the row with which the current unwrapped line began.
-    widest, line_start = max(lengths), 0
+    widest, first_row = max(lengths), 0
     result = [rows[0]]
     for n in range(1, len(rows)):
         previous, row = stripped[n - 1], stripped[n]
         # The width that the previous row would have needed for the first word of this row.
         needed_width = lengths[n - 1] + 1 + len(row.partition(" ")[0])
         wrapped_by_pcs = (
-            indents[n] == indents[line_start] + _HANGING_INDENT and needed_width > _MIN_WRAP_WIDTH
+            indents[n] == indents[first_row] + _HANGING_INDENT and needed_width > _MIN_WRAP_WIDTH
         )
         # A terminal or mail program continues an indented line at the left margin, or one blank from it.
         wrapped_by_others = (
-            indents[n] <= margin + 1 < indents[line_start] + 1 and needed_width > _MAIL_WIDTH
+            indents[n] <= margin + 1 < indents[first_row] + 1 and needed_width > _MAIL_WIDTH
         )
-        wrapped_by_others &= indents[n] < indents[line_start]
+        wrapped_by_others &= indents[n] < indents[first_row]
         # The row begins a new line if nothing suggests wrapping, if it looks like the start of a line, if
         # it follows a comment, or if it is indented from the margin while the previous row is shorter than
         # the widest.
@@ -470,11 +464,11 @@ def _unwrap_lines(text: str) -> str:
             not (previous and row and (wrapped_by_pcs or wrapped_by_others))
             or re.match(_LINE_START, row)
             or (
-                stripped[line_start][0] == "#"
+                stripped[first_row][0] == "#"
                 or (wrapped_by_others and indents[n] > margin and lengths[n - 1] < widest)
             )
         ):
-            line_start = n
+            first_row = n
             result += ["\n", rows[n]]
             continue
         # Whether the previous row reaches the right edge, where a word may have been cut.

@@ -1,7 +1,8 @@
 """Parses POSIX shell syntax, in scripts and in pasted sessions. Every text parses, in linear time.
 
 There is no Lark grammar, because the tokens depend on the context: a here-document depends on its command,
-the end of `$(…)` on the commands in it, and a prompt on the beginning of a line."""
+the end of `$(…)` on the commands in it, and a prompt on the beginning of a line. In the nodes of the tree,
+`start` and `end` are offsets in the shell text."""
 
 from __future__ import annotations
 
@@ -9,8 +10,6 @@ import re
 from collections.abc import Collection, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
-
-# The syntax tree. `start` and `end` are offsets in the shell text.
 
 
 class WordPartKind(Enum):
@@ -45,7 +44,7 @@ class RawLine(NamedTuple):
     """A comment, or a line in another language."""
 
     kind: str
-    """`comment`, or the name of the group that matched in the parser's `verbatim` pattern."""
+    """`comment`, or the name of the group that matched in the parser's `foreign_line_start`."""
     start: int
     end: int
 
@@ -93,7 +92,7 @@ class ShellStep(NamedTuple):
 
     node: Node
     after: str
-    """The operator before the node, such as `&&` or `|`."""
+    """The operator, such as `&&` or `|`."""
 
 
 class ToleratedErrorKind(Enum):
@@ -190,22 +189,25 @@ _CASE_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
 class Parser:
     """Parses the part of `text` between the offsets in `block`.
 
-    With `session`, the text is a pasted session, which may contain prose and output. With `root`, a `#` at
-    the start of a line may be the prompt of root instead of a comment. `verbatim` matches the beginning of
-    the lines that are in another language; these are kept unparsed."""
+    A pasted session may contain prose and output. With `has_root_prompts`, a `#` at the start of a line may
+    be a prompt instead of a comment. `foreign_line_start` matches the beginning of the lines that are in
+    another language; these are kept unparsed."""
 
     def __init__(
         self,
         text: str,
         block: tuple[int, int],
-        verbatim: re.Pattern[str],
+        foreign_line_start: re.Pattern[str],
         *,
-        session: bool = False,
-        root: bool = False,
+        is_session: bool = False,
+        has_root_prompts: bool = False,
     ) -> None:
-        # `at` is the current offset in the text.
-        self.text, (self.at, self.end) = text, block
-        self.verbatim, self.session, self.root = verbatim, session, root
+        self.text, (self.position, self.end) = text, block
+        self.foreign_line_start, self.is_session, self.has_root_prompts = (
+            foreign_line_start,
+            is_session,
+            has_root_prompts,
+        )
         self.depth = 0
         self.at_line_start = True
         """Whether nothing of the current line has been read."""
@@ -221,27 +223,27 @@ class Parser:
         """The places that a shell would read differently."""
 
     def _peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
-        return pattern.match(self.text, self.at, self.end)
+        return pattern.match(self.text, self.position, self.end)
 
     def _take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         """Consumes and returns a match at the current position, if there is one."""
         if match := self._peek(pattern):
-            self.at = match.end()
+            self.position = match.end()
         return match
 
     def _skip_blanks(self) -> bool:
         """Consumes blanks and continued lines, and returns whether any text is left."""
-        start = self.at
+        start = self.position
         self._take(_BLANKS)
-        if start != self.comment_end and self.text[start : self.at].strip(" \t"):
+        if start != self.comment_end and self.text[start : self.position].strip(" \t"):
             # The search goes a little further, to see the words after a prompt.
-            limit = min(self.end, self.at + 80)
+            limit = min(self.end, self.position + 80)
             for match in _DAMAGE_IN_BLANKS.finditer(self.text, start, limit):
-                if match.start() < self.at:
+                if match.start() < self.position:
                     self.tolerated_errors.append(
                         ToleratedError(ToleratedErrorKind[match.lastgroup or ""], *match.span())
                     )
-        return self.at < self.end
+        return self.position < self.end
 
     def steps(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to a keyword that closes this construct or an enclosing one."""
@@ -256,14 +258,14 @@ class Parser:
                 keyword[0] in construct_closers for construct_closers in self.closers
             ):
                 break
-            elif self.session and closers == (")",) and self._ends_line():
+            elif self.is_session and closers == (")",) and self._ends_line():
                 break  # A parenthesis in prose may never be closed.
             elif operator := self._take(_OPERATOR):
                 if operator[0] in "\r\n":
                     self._read_here_documents()
                 else:
                     last_operator = operator[0]
-            elif self.text.startswith("#", self.at):
+            elif self.text.startswith("#", self.position):
                 steps.append(ShellStep(self._comment(), ""))
             elif node := self._node():
                 steps.append(ShellStep(node, last_operator))
@@ -273,38 +275,41 @@ class Parser:
         return steps
 
     def _ends_line(self) -> bool:
-        return self.text.startswith("\n", self.at)
+        return self.text.startswith("\n", self.position)
 
     def _begin_line(self) -> RawLine | None:
         """Skips the prompt at the start of a line. Returns the whole line if it is in another language."""
-        self.at_line_start, self.line_start = False, self.at
-        if match := self._peek(self.verbatim):
+        self.at_line_start, self.line_start = False, self.position
+        if match := self._peek(self.foreign_line_start):
             self._take(_LOGICAL_LINE)
-            return RawLine(match.lastgroup or "", match.start(), self.at)
-        prompt = self._take(PROMPT) or (self.root and self._take(ROOT_PROMPT))
+            return RawLine(match.lastgroup or "", match.start(), self.position)
+        prompt = self._take(PROMPT) or (self.has_root_prompts and self._take(ROOT_PROMPT))
         # Only a prompt without `>` before pcs or crm is reported: any other may be valid shell syntax.
         if prompt and ">" not in prompt[0] and self._peek(re.compile(_CLUSTER_SHELL)):
             self.tolerated_errors.append(ToleratedError(ToleratedErrorKind.PROMPT, *prompt.span()))
         return None
 
     def _comment(self) -> RawLine:
-        start = self.at
+        start = self.position
         self._take(_REST_OF_LINE)
-        self.comment_end = self.at
-        return RawLine("comment", start, self.at)
+        self.comment_end = self.position
+        return RawLine("comment", start, self.position)
 
     def _read_here_documents(self) -> None:
         """Reads the here-documents of the line that has just ended."""
         self.at_line_start = True
         for document in self.pending_documents:
             # In a pasted session, the shell has printed the prompt `> ` before each line.
-            prompted = self.session and self.text.startswith("> ", self.at)
-            while self.at < self.end:
-                start = self.at + 2 * (prompted and self.text.startswith("> ", self.at))
-                self.at = self.text.find("\n", self.at, self.end) + 1 or self.end
-                line = self.text[start : self.at]
+            prompted = self.is_session and self.text.startswith("> ", self.position)
+            while self.position < self.end:
+                start = self.position
+                if prompted and self.text.startswith("> ", start):
+                    start += 2
+                self.position = self.text.find("\n", self.position, self.end) + 1 or self.end
+                line = self.text[start : self.position]
                 if line.strip() == document.marker:
-                    if line.lstrip("\t" * document.indented).rstrip("\r\n") != document.marker:
+                    unindented = line.lstrip("\t") if document.indented else line
+                    if unindented.rstrip("\r\n") != document.marker:
                         end = start + len(line.rstrip("\r\n"))
                         self.tolerated_errors.append(
                             ToleratedError(ToleratedErrorKind.BLANKS_AT_HEREDOC_END, start, end)
@@ -316,21 +321,21 @@ class Parser:
 
     def _document_line(self, start: int, *, literal: bool) -> list[WordPart]:
         if literal or self.depth > MAX_NESTING:
-            return [WordPart(WordPartKind.TEXT, start, self.at, quoted=True)]
-        line_parser = Parser(self.text, (start, self.at), self.verbatim)
+            return [WordPart(WordPartKind.TEXT, start, self.position, quoted=True)]
+        line_parser = Parser(self.text, (start, self.position), self.foreign_line_start)
         line_parser.depth, line_parser.at_line_start = self.depth + 1, False
-        return line_parser.quoted("")
+        return line_parser._in_double_quotes("")
 
     def _node(self) -> Node | None:
-        start = self.at
+        start = self.position
         if self.depth <= MAX_NESTING and (function := self._take(_FUNCTION_HEAD)):
             self.depth += 1
             body = self._node()
             self.depth -= 1
             bodies = [[ShellStep(body, "")] if body else []]
-            return Compound("function", start, self.at, bodies, function[1] or function[2])
+            return Compound("function", start, self.position, bodies, function[1] or function[2])
         if self._take(_TEST_COMMAND):
-            return SimpleCommand(start, start, self.at)
+            return SimpleCommand(start, start, self.position)
         if keyword := self._take(_KEYWORD):
             return self._compound(keyword[0], start) if self.depth <= MAX_NESTING else None
         return self._command()
@@ -341,7 +346,7 @@ class Parser:
         match = self._peek(_KEYWORD)
         if match is None or match[0] not in words:
             return ""
-        self.at = match.end()
+        self.position = match.end()
         return match[0]
 
     def _body(self, *closers: str) -> list[ShellStep]:
@@ -354,7 +359,7 @@ class Parser:
         name, words, bodies = "", [], []
         if keyword in ("{", "("):
             bodies = [self._body("}" if keyword == "{" else ")")]
-        elif self.session and keyword != "case" and not self._has_then_or_do():
+        elif self.is_session and keyword != "case" and not self._has_then_or_do():
             return None
         elif keyword == "if":
             clause = keyword
@@ -377,27 +382,27 @@ class Parser:
             self._take(re.compile(r"(?:\s|#[^\n]*\n)*esac\b"))
         else:
             return None
-        return Compound(keyword, start, self.at, bodies, name, words)
+        return Compound(keyword, start, self.position, bodies, name, words)
 
     def _has_then_or_do(self) -> bool:
         """Returns whether `then` or `do` follows within 400 characters, so that a line that begins with
         `if` or `for` is not prose."""
-        ahead = self.text[self.at : min(self.at + 400, self.end)]
+        ahead = self.text[self.position : min(self.position + 400, self.end)]
         return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
 
     def _command(self) -> SimpleCommand:
-        start = end = self.at
+        start = end = self.position
         command = SimpleCommand(start if self.line_start is None else self.line_start, start, start)
         self.line_start = None
         while self._skip_blanks():
-            if self.text.startswith("#", self.at):
+            if self.text.startswith("#", self.position):
                 command.comment = self._comment()
             elif redirection := self._take(_REDIRECTION):
                 self._skip_blanks()
                 self._redirect(command, redirection[0], self._word())
             elif word := self._word():
                 command.words.append(word)
-            elif self.text.startswith("(", self.at) and self.at > start:
+            elif self.text.startswith("(", self.position) and self.position > start:
                 # pcs's rules have parentheses, and guides do not always quote them.
                 match = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
                 assert match is not None
@@ -410,7 +415,7 @@ class Parser:
                 command.words.append([WordPart(WordPartKind.TEXT, *match.span())])
             else:
                 break
-            end = self.at
+            end = self.position
         command.end = end
         return command
 
@@ -442,26 +447,28 @@ class Parser:
         if kind := _KIND_BY_GROUP.get(match.lastgroup or ""):
             return WordPart(kind, *match.span(), quoted)
         steps = self._body(")") if self.depth <= MAX_NESTING else []
-        return WordPart(WordPartKind.UNKNOWN, match.start(), self.at, quoted, steps)
+        return WordPart(WordPartKind.UNKNOWN, match.start(), self.position, quoted, steps)
 
     def _quoted_string(self, start: int) -> list[WordPart]:
         """Parses the quoted text that begins at `start`, including its quotes."""
         quote = self.text[start]
         closed = _QUOTED_STRINGS[quote].match(self.text, start, self.end)
         if closed is None or self._is_runaway_quote(closed):
-            self.tolerated_errors.append(ToleratedError(ToleratedErrorKind.QUOTE, start, self.at))
-            return [WordPart(WordPartKind.UNCLOSED_QUOTE, start, self.at)]
+            self.tolerated_errors.append(
+                ToleratedError(ToleratedErrorKind.QUOTE, start, self.position)
+            )
+            return [WordPart(WordPartKind.UNCLOSED_QUOTE, start, self.position)]
         if quote == "'":
-            inside = [WordPart(WordPartKind.TEXT, self.at, closed.end() - 1, quoted=True)]
-            self.at = closed.end() - 1
+            inside = [WordPart(WordPartKind.TEXT, self.position, closed.end() - 1, quoted=True)]
+            self.position = closed.end() - 1
         else:
-            inside = self.quoted(quote)
-        end = self.at
-        self.at = min(end + 1, self.end)
+            inside = self._in_double_quotes(quote)
+        end = self.position
+        self.position = min(end + 1, self.end)
         return [
             WordPart(WordPartKind.QUOTING, start, start + 1),
             *inside,
-            WordPart(WordPartKind.QUOTING, end, self.at),
+            WordPart(WordPartKind.QUOTING, end, self.position),
         ]
 
     def _is_runaway_quote(self, closed: re.Match[str]) -> bool:
@@ -473,15 +480,15 @@ class Parser:
         start, end = closed.span()
         before, after = self.text[start - 1 : start], self.text[end : end + 1]
         # A quote next to a letter or digit is an apostrophe, as in "don't", or opens another text.
-        if self.session and (before.isalnum() or after.isalnum()):
+        if self.is_session and (before.isalnum() or after.isalnum()):
             return True
         # In `a="x` … `b="y"`, the quote that seems to close the first value opens the second.
         return before == "=" and after.isalnum() and closed[0][-2] == "="
 
-    def quoted(self, closer: str) -> list[WordPart]:
+    def _in_double_quotes(self, closer: str) -> list[WordPart]:
         """Parses the inside of double quotes; without `closer`, a line of a here-document."""
         parts = []
-        while not (closer and self.text.startswith(closer, self.at)):
+        while not (closer and self.text.startswith(closer, self.position)):
             if (match := self._take(_QUOTED_PART)) is None:
                 break
             # In a here-document, a backslash does not escape a quote.

@@ -1,10 +1,7 @@
-"""Parses XML into elements with positions, and prints elements as XML. Any input gives a document and a
-list of problems.
+"""Parses XML into elements with positions. Any input gives a document and a list of problems.
 
-The tokens come from expat; the positions of attributes are found by searching the bytes of the
-start tag. Nothing is expanded or fetched: a document type is rejected before its first declaration
-is read.
-"""
+The tokens come from expat; the positions of attributes are found by searching the bytes of the start
+tag. Nothing is expanded or fetched: a document type is rejected before its first declaration is read."""
 
 from __future__ import annotations
 
@@ -78,7 +75,7 @@ def parse_text(text: str, source: Source, offset_of: Callable[[int], int]) -> Xm
 
     `offset_of` maps an index in `text` (including its length) to the byte offset in `source`."""
     data = text.encode("utf-8", "surrogatepass")
-    place = offset_of
+    to_source_offset = offset_of
     # Expat reports byte offsets, but `offset_of` takes the index of a character.
     if len(data) != len(text):
         starts: list[int] = []
@@ -88,10 +85,10 @@ def parse_text(text: str, source: Source, offset_of: Callable[[int], int]) -> Xm
             at += len(character.encode("utf-8", "surrogatepass"))
         starts.append(at)
 
-        def place(byte: int) -> int:
+        def to_source_offset(byte: int) -> int:
             return offset_of(bisect_right(starts, byte) - 1)
 
-    return _ElementBuilder(source, data, "utf-8", place).run()
+    return _ElementBuilder(source, data, "utf-8", to_source_offset).run()
 
 
 class _StopError(Exception):
@@ -99,20 +96,20 @@ class _StopError(Exception):
 
 
 class _ElementBuilder:
-    """Builds elements from expat's events. `place` maps an offset in `data` to the offset in `source`; it
-    is None if they are the same."""
+    """Builds elements from expat's events. `to_source_offset` is None if the offsets in `data` and in
+    `source` are the same."""
 
     def __init__(
         self,
         source: Source,
         data: bytes,
         encoding: str | None,
-        place: Callable[[int], int] | None,
+        to_source_offset: Callable[[int], int] | None,
     ) -> None:
         self.source = source
         self.data = data
         self.encoding = encoding
-        self.place = place
+        self.to_source_offset = to_source_offset
         # Tags in UTF-16 cannot be searched as bytes, so only elements have positions there.
         self.is_utf16 = encoding is None and (
             data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]
@@ -120,11 +117,10 @@ class _ElementBuilder:
         self.root: Element | None = None
         self.stack: list[Element] = []
         self.problems: list[XmlProblem] = []
-        self.elements = 0
-        """The number of elements so far."""
-        self.attributes = 0
-        """The number of attributes and comments so far."""
-        self.texts = 0
+        self.element_count = 0
+        self.attribute_count = 0
+        """Comments count as attributes."""
+        self.text_count = 0
         """The number of texts between elements that were reported."""
         self.in_text = False
         """Whether the current text was already seen. Expat delivers one text in several calls."""
@@ -164,7 +160,7 @@ class _ElementBuilder:
 
     def offset(self, byte: int) -> int:
         """Returns the offset in the source for an offset in the parsed data."""
-        return byte if self.place is None else self.place(byte)
+        return byte if self.to_source_offset is None else self.to_source_offset(byte)
 
     def span(self, start: int, end: int) -> Span:
         first, last = self.offset(start), self.offset(end)
@@ -197,10 +193,10 @@ class _ElementBuilder:
             # end tag.
             self.stack.append(Element(tag, self.source, at, at + 1))
             return
-        self.elements += 1
+        self.element_count += 1
         # Expat's list has a name and a value for each attribute.
         self.count(tag, len(attributes) >> 1, at)
-        if self.is_utf16 or self.place is not None:
+        if self.is_utf16 or self.to_source_offset is not None:
             element = self.element(tag, attributes, at)
         else:
             element = _locate_element(tag, attributes, at, self.source)
@@ -219,8 +215,8 @@ class _ElementBuilder:
         if self.budget:
             self.budget.spend(tag, attributes)
             return
-        self.attributes += attributes
-        if self.elements > MAX_ELEMENTS or self.attributes > MAX_ATTRIBUTES:
+        self.attribute_count += attributes
+        if self.element_count > MAX_ELEMENTS or self.attribute_count > MAX_ATTRIBUTES:
             limit = f"{MAX_ELEMENTS} elements and {MAX_ATTRIBUTES} attributes"
             self.problem(f"too large: hadoctor reads only {limit}", at, at + 1)
             raise _StopError
@@ -245,7 +241,7 @@ class _ElementBuilder:
         at = self.parser.CurrentByteIndex
         self.in_text = False
         element = self.stack.pop()
-        if self.place is None and not element.children:
+        if self.to_source_offset is None and not element.children:
             element.children = NO_CHILDREN
         # Expat reports the end of `<a/>` at the byte after it. An end tag there belongs to the parent.
         if self.data[at - 2 : at] == b"/>" and self.offset(at) == element.head_end:
@@ -262,9 +258,9 @@ class _ElementBuilder:
             return
         self.in_text = True
         # The status section may contain anything.
-        if self.texts >= MAX_TEXT_PROBLEMS or self.in_status():
+        if self.text_count >= MAX_TEXT_PROBLEMS or self.in_status():
             return
-        self.texts += 1
+        self.text_count += 1
         at = self.parser.CurrentByteIndex
         stop = self.data.find(b"<", at + 1)
         raw = self.data[at : stop if stop >= 0 else len(self.data)]
@@ -323,9 +319,6 @@ def _locate_element(
     element.end = element.head_end = len(raw) if close < 0 else close + 1
     return element
 
-
-# The rest of this module explains why a text is not well-formed XML, from expat's error code and the
-# text at that place.
 
 # The error codes of expat.h. `xml.parsers.expat.errors` has the same ones, but importing it takes
 # time.
@@ -469,8 +462,6 @@ def _describe_tag_mistake(byte: bytes, before: bytes) -> str:
     return ""
 
 
-# Printing elements as XML.
-
 VALUE_ESCAPES = str.maketrans(
     {
         "&": "&amp;",
@@ -519,7 +510,6 @@ def _children_and_comments(element: Element) -> list[Element | str]:
     if not element.comments:
         return list(element.children)
     content: list[Element | str] = []
-    # `comment.before` is the index of the child that follows the comment.
     comments = sorted(element.comments, key=lambda comment: comment.before)
     next_comment = 0
     for index, child in enumerate(element.children):
@@ -537,8 +527,6 @@ def _format_comment(text: str) -> str:
         text = text.replace("--", "- -")
     return f"<!--{text}{' ' if text.endswith('-') else ''}-->"
 
-
-# The canonical text of a configuration, for comparisons.
 
 _CANONICAL_ESCAPES = str.maketrans(
     {"&": "&amp;", "<": "&lt;", '"': "&quot;", "\t": "&#x9;", "\n": "&#xA;", "\r": "&#xD;"}

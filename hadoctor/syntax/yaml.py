@@ -71,23 +71,24 @@ class Scalar(NamedTuple):
         quote = self.style if self.style in _WORD_PATTERNS else ""
         pieces: list[Piece] = []
         # PyYAML folds only blanks, so the words of the source and of `parsed` are in the same order. Each
-        # word is taken from the source, and the blanks before it from `parsed`. `consumed` is the index in
-        # `parsed`.
-        consumed, last_end = 0, start + content_start
+        # word is taken from the source, and the blanks before it from `parsed`.
+        parsed_index, last_end = 0, start + content_start
         for word in re.compile(_WORD_PATTERNS[quote]).finditer(
             raw, content_start, len(raw) - len(quote)
         ):
             if word.lastindex is None:
                 continue
             word_start, word_end = start + word.start(), start + word.end()
-            blank = _blanks_at(self.parsed, consumed)
-            consumed += len(blank)
-            text = _as_byte_text(self.parsed[consumed : consumed + 1]) if word[1] else word[2]
+            blank = _blanks_at(self.parsed, parsed_index)
+            parsed_index += len(blank)
+            text = (
+                _as_byte_text(self.parsed[parsed_index : parsed_index + 1]) if word[1] else word[2]
+            )
             pieces += Piece(blank, last_end, word_start), Piece(text, word_start, word_end)
-            consumed, last_end = consumed + (1 if word[1] else len(text)), word_end
-        trailing = self.parsed[consumed:]
+            parsed_index, last_end = parsed_index + (1 if word[1] else len(text)), word_end
+        trailing = self.parsed[parsed_index:]
         # If the words do not line up, as after an escape such as `\x20`, the value becomes one piece.
-        if trailing.strip() or consumed > len(self.parsed):
+        if trailing.strip() or parsed_index > len(self.parsed):
             return [Piece(_as_byte_text(self.parsed), start, end)]
         return [piece for piece in (*pieces, Piece(trailing, last_end, last_end)) if piece.text]
 

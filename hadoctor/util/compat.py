@@ -1,5 +1,4 @@
-"""Hides the differences between the places where hadoctor runs: a folder or hadoctor.pyz, a Python with or
-without tomllib, and a machine with little memory."""
+"""Decodes and parses the TOML files that people edit, and explains their errors in plain words."""
 
 from __future__ import annotations
 
@@ -17,9 +16,6 @@ if sys.version_info >= (3, 11):
 else:
     import tomli as tomllib
 
-
-# The files that come with hadoctor. `importlib.resources` reads them too, but importing it would slow down
-# every start.
 
 INDEX = ".index"
 """In hadoctor.pyz, this file lists the names in its folder: the importer cannot list them."""
@@ -45,8 +41,6 @@ def list_folder(path: str) -> list[str]:
         return read_text(os.path.join(path, INDEX)).splitlines()
     return sorted(os.listdir(path))
 
-
-# Errors and TOML files.
 
 MIN_FREE_MEMORY = 8 * 1024 * 1024
 
@@ -83,7 +77,6 @@ def decode_text(data: bytes) -> str:
 
 def parse_toml(text: str) -> dict[str, Any]:
     """Parses TOML text. Raises TomlError."""
-
     try:
         return tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:

@@ -1,4 +1,5 @@
-"""Replaces files safely, and tells whether another user could have changed one."""
+"""Replaces the content of a file so that it is never half-written. Owner, mode, extended attributes (such
+as the SELinux label) and links stay the same."""
 
 from __future__ import annotations
 
@@ -11,9 +12,6 @@ import sys
 import tempfile
 import threading
 from collections.abc import Iterator
-
-# Replaces the content of a file so that it is never half-written. Owner, mode, extended attributes
-# (such as the SELinux label) and links stay the same.
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 """The signals with which a user ends the program."""
@@ -171,8 +169,6 @@ def sync_folder(folder: str) -> None:
         os.close(handle)
 
 
-# Whether another user could have put a file in place, or could change it.
-
 MAX_LINKS = 40
 """As many symbolic links as Linux follows in a path."""
 
@@ -193,7 +189,7 @@ def _path_exposure(path: str) -> str:
     reached, links = "/", 0
     while parts:
         step = os.path.normpath(os.path.join(reached, parts.pop(0)))
-        if why := _open_to_others(step, passing=True):
+        if why := _open_to_others(step, is_on_the_way=True):
             return why
         if not os.path.islink(step):
             reached = step
@@ -203,7 +199,7 @@ def _path_exposure(path: str) -> str:
             target = os.readlink(step)
             parts[:0] = target.split("/")
             reached = "/" if os.path.isabs(target) else reached
-    return _open_to_others(reached, passing=False)
+    return _open_to_others(reached, is_on_the_way=False)
 
 
 def _content_exposure(folder: str) -> str:
@@ -217,16 +213,15 @@ def _content_exposure(folder: str) -> str:
     return ""
 
 
-def _open_to_others(path: str, *, passing: bool) -> str:
-    """Returns why one file or folder is open to other users; empty if it is not. `passing` says that it is
-    only a step on the way to the path being checked."""
+def _open_to_others(path: str, *, is_on_the_way: bool) -> str:
+    """Returns why one file or folder is open to other users; empty if it is not."""
     status, user = os.lstat(path), os.geteuid()
     mode = status.st_mode
     if status.st_uid not in (0, user):
         return f"{path} belongs to another user (uid {status.st_uid})"
     # The mode of a link means nothing. In a sticky folder like /tmp, others can add files but not replace
     # ours.
-    if stat.S_ISLNK(mode) or (passing and stat.S_ISDIR(mode) and mode & stat.S_ISVTX):
+    if stat.S_ISLNK(mode) or (is_on_the_way and stat.S_ISDIR(mode) and mode & stat.S_ISVTX):
         return ""
     # Many distributions give each user a group of their own, and a umask that lets it write. So write
     # access for that group is accepted, except for root.

@@ -51,12 +51,12 @@ class SandboxResult(NamedTuple):
 
 
 class Sandbox:
-    """Runs jobs, each in its own folder. `folders` are the environment variables that tell the program
-    where to put files of its own."""
+    """Runs jobs, each in its own folder. `folder_variables` are the environment variables that tell the
+    program where to put files of its own."""
 
-    def __init__(self, environment: Mapping[str, str], folders: Sequence[str]) -> None:
+    def __init__(self, environment: Mapping[str, str], folder_variables: Sequence[str]) -> None:
         self._environment = environment
-        self._variables = folders
+        self._folder_variables = folder_variables
         self._running: set[subprocess.Popen[bytes]] = set()
         self._folders: set[str] = set()
         self._closed = False
@@ -84,8 +84,8 @@ class Sandbox:
     def close(self) -> None:
         """Ends the runs of other threads, and waits until their files are gone."""
         self._closed = True
-        until = time.monotonic() + 5
-        while self._folders and time.monotonic() < until:
+        deadline = time.monotonic() + 5
+        while self._folders and time.monotonic() < deadline:
             end_programs(tuple(self._running))
             time.sleep(0.01)
         # A signal may have interrupted the removal of a folder.
@@ -107,7 +107,7 @@ class Sandbox:
                 stdin=subprocess.PIPE,
                 stdout=out,
                 stderr=err,
-                env={**self._environment, **dict.fromkeys(self._variables, folder)},
+                env={**self._environment, **dict.fromkeys(self._folder_variables, folder)},
                 cwd=folder,
                 start_new_session=True,
             )
@@ -141,8 +141,7 @@ def _ulimit_prefix(seconds: float) -> list[str]:
     It disables core dumps, which could contain passwords, and never raises an inherited limit. A shell sets
     the limits, because Python would have to copy its whole process for that."""
     script = ""
-    # `unit` is what one step of the shell's `ulimit` stands for, in bytes or seconds.
-    for kind, option, unit, maximum in (
+    for kind, option, amount_per_step, maximum in (
         (resource.RLIMIT_CORE, "-c", 512, 0),
         (resource.RLIMIT_AS, "-v", 1024, MEMORY_MAX),
         (resource.RLIMIT_FSIZE, "-f", 512, SIZE_MAX),
@@ -150,7 +149,7 @@ def _ulimit_prefix(seconds: float) -> list[str]:
     ):
         inherited, _ = resource.getrlimit(kind)
         limit = maximum if inherited == resource.RLIM_INFINITY else min(maximum, inherited)
-        script += f"ulimit {option} {limit // unit} && "
+        script += f"ulimit {option} {limit // amount_per_step} && "
     return ["/bin/sh", "-c", script + 'exec "$@"', "sh"]
 
 
@@ -160,9 +159,9 @@ def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
     `process.wait(limit)` polls, and so loses up to 50 ms in every run. This waits for the pipe to the input
     of the process instead, which breaks when it exits."""
     assert process.stdin is not None
-    until = time.monotonic() + limit
+    deadline = time.monotonic() + limit
     with process.stdin:
         broken = select.poll()
         broken.register(process.stdin, select.POLLERR)
         broken.poll(limit * 1000)
-    return process.wait(until - time.monotonic())
+    return process.wait(deadline - time.monotonic())

@@ -1,5 +1,8 @@
-"""Finds secrets in a text, and masks them in whatever leaves a node. This module also runs under Python
-3.6."""
+"""Finds all secrets in a text, and replaces them with stars. Every output that hides secrets uses these
+functions.
+
+A secret is recognised by its name. No parser is used, because the line that a report shows is often the
+one that cannot be parsed. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -10,12 +13,8 @@ from hashlib import shake_256
 
 from hadoctor.util.edit_distance import edit_distance
 
-# What is secret, and where it is in a text. Every output that hides secrets uses these functions. A
-# secret is recognised by its name. No parser is used, because the line that a report shows is often the
-# one that cannot be parsed. This module is also sent to the nodes.
-
-_CERTAIN_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
-_NAME = _CERTAIN_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
+CERTAIN_SECRET_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+_NAME = CERTAIN_SECRET_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Matches the end of a name that only says where a secret is or how it is used, as in `passwd_script`."""
 _TYPO_CHECKED_NAMES = (
@@ -26,7 +25,7 @@ _TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _TYPO_CHECKED_NAMES.spli
 """Each of these names, with the number of typos that is tolerated."""
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
 """Ordinary words that are within that number of typos."""
-_GLUED = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
+_NAME_JOINED_TO_VALUE = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
 """Matches the name of a secret that is joined to its value because the `=` was lost, as in `passwdabc`."""
 _LOGIN_WITHOUT_SCHEME = (
     rb"(?<![^\s\"'=(])(?!systemd:|service:|mailto:)[A-Za-z][\w.%-]{0,63}:([^\s/@\"':]{1,200})@"
@@ -41,14 +40,14 @@ placeholder for values that it stores elsewhere (cibsecret)."""
 _CHUNK_SIZE = 4096
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
-_LETTERS = re.sub(rb"[^\w.-]", b" ", re.sub(rb"\d", b"0", bytes(range(256)).lower()))
+_NORMALISE_WORDS = re.sub(rb"[^\w.-]", b" ", re.sub(rb"\d", b"0", bytes(range(256)).lower()))
 """A table for `bytes.translate` that makes letters lower case and all digits equal, keeps `_.-`, and turns
 the rest into blanks."""
-_QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
-_SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
+QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
+SHELL_WORD = rb"(?:" + QUOTED_STRING + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
 """A value as a shell reads it: one word, with quotes and escapes."""
-_BLANKS = rb"(?:[ \t]|\\\r?\n)*"
-_REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
+BLANKS = rb"(?:[ \t]|\\\r?\n)*"
+REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
 _AFTER_PARAMETER = (
     rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations|clone|promotable)\s"
     rb"|--(?:force|group|disabled|wait|no-default-ops)\b|&& |\|\| |[\r\n]|\Z"
@@ -89,7 +88,7 @@ def is_secret(name: str, value: str) -> bool:
 
 def mentions_secret(text: bytes) -> bool:
     """Returns whether a text has a word that may be the name of a secret."""
-    return any(_suspect_names(text))
+    return any(suspect_names(text))
 
 
 def secret_places(text: bytes) -> list[tuple[int, int]]:
@@ -98,7 +97,7 @@ def secret_places(text: bytes) -> list[tuple[int, int]]:
     merged: list[tuple[int, int]] = []
     places = [
         *corosync_key_places(text),
-        *secret_value_places(text, _damaged_value),
+        *secret_value_places(text, damaged_value_place),
         *_positional_passwords(text),
         *_passwords_in_commands(text),
         *_secrets_in_messages(text),
@@ -119,19 +118,19 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
             rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text
         ):
             if is_secret_name(change[1].rpartition(b"-")[2]) or re.search(
-                _CERTAIN_NAME, change[1].lower()
+                CERTAIN_SECRET_NAME, change[1].lower()
             ):
                 yield change.span(2)
     if b"auth" in text:
         # In YAML, the options may be on further lines without a backslash.
         auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (
-            _REST_OF_LINE,
-            _REST_OF_LINE,
+            REST_OF_LINE,
+            REST_OF_LINE,
         )
         for command in re.finditer(auth, text):
-            option = re.compile(rb"\s-p" + _BLANKS).search(text, *command.span())
+            option = re.compile(rb"\s-p" + BLANKS).search(text, *command.span())
             if option:
-                yield option.end(), _words_end(text, option.end(), in_params=False)
+                yield option.end(), value_end(text, option.end(), in_params=False)
     if b"passwd" in text:
         piped = rb"\b(?:echo|printf) ([^\n]{1,200}?) ?\| ?(?:(?:sudo|ssh) [^|\n]{0,60}?)?"
         program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
@@ -145,7 +144,7 @@ def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
         return
     gap = rb"(?:[ \t]|\\\r?\n){1,200}"
     word = rb"[^\s\\]{1,99}" + gap
-    name, value = rb"[\"']?(?P<name>[\w.-]{1,99})[\"']?", rb"(?P<value>%s)" % _SECRET_WORD
+    name, value = rb"[\"']?(?P<name>[\w.-]{1,99})[\"']?", rb"(?P<value>%s)" % SHELL_WORD
     for pattern in (
         rb"\b(?:param|secret|meta|attribute|status-attr)" + gap + word + b"set" + gap + name + gap,
         rb"cibsecret" + gap + rb"(?:-\w+%s){0,3}set" % gap + gap + word + word,
@@ -154,11 +153,11 @@ def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
             if is_secret_name(command.groupdict().get("name", b"password")):
                 yield command.span("value")
     # The value of an option may be glued to it, and a short option may follow others, as in `-Qv`.
-    option = rb"\s(?:-[A-Za-z]{0,3}?[%s]|--(?:%s)[a-z-]{0,12}=?)" + _BLANKS
+    option = rb"\s(?:-[A-Za-z]{0,3}?[%s]|--(?:%s)[a-z-]{0,12}=?)" + BLANKS
     names = re.compile(option % (b"pn", b"set-p|name|attr-n") + name)
     values = re.compile(option % (b"vUB", b"parameter-v|update|attr-v") + value)
     for command in re.finditer(
-        rb"(?:crm_resource|crm_attribute|attrd_updater)" + _REST_OF_LINE, text
+        rb"(?:crm_resource|crm_attribute|attrd_updater)" + REST_OF_LINE, text
     ):
         if any(is_secret_name(named["name"]) for named in names.finditer(text, *command.span())):
             yield from (given.span("value") for given in values.finditer(text, *command.span()))
@@ -178,15 +177,15 @@ def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
         # The cause of a failure is not masked: "wrong password: access denied", "Password: su: failure", and
         # MySQL's "(using password: YES)".
         cause = rb"[A-Za-z][a-z]*:? [A-Za-z][a-z]|(?:YES|NO)\b"
-        labelled = rb"(?<![^ (\['\"])[Pp]assword: (?!%s)(%s)" % (cause, _SECRET_WORD)
+        labelled = rb"(?<![^ (\['\"])[Pp]assword: (?!%s)(%s)" % (cause, SHELL_WORD)
         yield from (match.span(1) for match in re.finditer(labelled, text))
     if b'":' in text or b"':" in text:
-        for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % _QUOTED, text):
-            if re.search(_CERTAIN_NAME, pair[1].lower()) and is_secret_name(pair[1]):
+        for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % QUOTED_STRING, text):
+            if re.search(CERTAIN_SECRET_NAME, pair[1].lower()) and is_secret_name(pair[1]):
                 yield pair.start(2) + 1, pair.end(2) - 1
     if b"reason=" not in text:
         return
-    reasons = [reason.span(1) for reason in _REASON.finditer(text) if reason[1] != b'""']
+    reasons = [reason.span(1) for reason in EXIT_REASON.finditer(text) if reason[1] != b'""']
     known = Masks([text]).in_messages if reasons else None
     if known:
         for reason in reasons:
@@ -204,9 +203,7 @@ def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tup
     use = re.compile(rb"(?:\$\{?|\{\{ ?(?:item\.)?)([A-Za-z_]\w*)")
     assigned: dict[bytes, list[tuple[int, int]]] = {}
     # The value in YAML is matched by a lookahead, as it may contain further assignments.
-    for assignment in re.finditer(
-        rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % _SECRET_WORD, text
-    ):
+    for assignment in re.finditer(rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % SHELL_WORD, text):
         assigned.setdefault(assignment[1], []).append(
             assignment.span(2) if assignment[2] else assignment.span(3)
         )
@@ -275,9 +272,13 @@ def secret_value_places(
     if b"@" in text:
         yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
         yield from (login.span(1) for login in re.finditer(_LOGIN_WITHOUT_SCHEME, text))
-    position, conf = 0, _is_conf(text)
-    for name in _suspect_names(text):
-        if name.start() < position or _is_harmless_here(name, conf) or _is_folder(name):
+    position, has_corosync_conf = 0, _is_conf(text)
+    for name in suspect_names(text):
+        if (
+            name.start() < position
+            or _is_harmless_here(name, has_corosync_conf)
+            or _is_folder(name)
+        ):
             continue
         for start, end in _xml_values(name) or [value_after(name)]:
             if start < end and text[start:end].strip(b"\"'") != b"lrm://":
@@ -285,14 +286,14 @@ def secret_value_places(
                 yield start, end
 
 
-def _suspect_names(text: bytes) -> Iterator[re.Match[bytes]]:
+def suspect_names(text: bytes) -> Iterator[re.Match[bytes]]:
     """Yields the words that may be the name of a secret. A large text is searched in chunks: most have no
     such word, which the set of their words shows quickly."""
     word, at = re.compile(rb"[\w.-]+"), 0
     while at < len(text):
         last = word.match(text, at + _CHUNK_SIZE)
         end = last.end() if last else at + _CHUNK_SIZE
-        if any(map(_is_suspect, set(text[at:end].translate(_LETTERS).split()))):
+        if any(map(_is_suspect, set(text[at:end].translate(_NORMALISE_WORDS).split()))):
             yield from (match for match in word.finditer(text, at, end) if _is_suspect(match[0]))
         at = end
 
@@ -305,15 +306,15 @@ def _is_suspect(word: bytes) -> bool:
     return bool(suspect) and not re.search(_HARMLESS, word[-20:])
 
 
-def _is_harmless_here(name: re.Match[bytes], conf: bool) -> bool:
+def _is_harmless_here(name: re.Match[bytes], has_corosync_conf: bool) -> bool:
     """Returns whether a name is harmless in its context, mainly corosync's `token`, whose value is a time
-    or a template tag. `conf` says that the text contains a corosync.conf. Then an ambiguous name such as
-    `community` is harmless too; only the names in `_CERTAIN_NAME` are not."""
+    or a template tag. In a corosync.conf, an ambiguous name such as `community` is harmless too; only the
+    names in `CERTAIN_SECRET_NAME` are not."""
     if not name[0].lower().endswith(b"token"):
-        return conf and not re.search(_CERTAIN_NAME, name[0].lower())
+        return has_corosync_conf and not re.search(CERTAIN_SECRET_NAME, name[0].lower())
     number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
     return bool(re.compile(number).match(name.string, name.end())) or (
-        conf and not _in_parameters(name)
+        has_corosync_conf and not _in_parameters(name)
     )
 
 
@@ -331,13 +332,17 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)
     if not named or assigned or not is_secret_name(name[0]):
         return []
-    near = max(0, start - _MAX_LOOKBACK)
-    opening = max(near, text.rfind(b"<", near, start))
+    earliest_start = max(0, start - _MAX_LOOKBACK)
+    opening = max(earliest_start, text.rfind(b"<", earliest_start, start))
     tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
-    # `pair` says that the tag is an nvpair, even if the rest of that word is misspelt.
-    pair = tag is not None and tag[1].startswith(b"nv")
+    # The rest of the word nvpair may be misspelt.
+    is_nvpair = tag is not None and tag[1].startswith(b"nv")
     # The tag is intact if it parses and contains the name, unless it is an open nvpair without a value.
-    if tag and tag.end() > end and not (pair and b"value" not in tag[0] and tag[0][-2:] != b"/>"):
+    if (
+        tag
+        and tag.end() > end
+        and not (is_nvpair and b"value" not in tag[0] and tag[0][-2:] != b"/>")
+    ):
         attributes = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
         # The attribute whose value contains the name: a list with at most one item.
         name_attributes = [
@@ -349,7 +354,7 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
             for attribute in attributes
             if (attribute[1] == b"value" and b"name" in name_attributes)
             or (
-                pair
+                is_nvpair
                 and name_attributes not in ([], [b"value"], [b"id"])
                 and attribute[1] not in (b"id", b"id-ref", *name_attributes)
             )
@@ -357,18 +362,21 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     return _in_damaged_tag(name, start - len(named[0]))
 
 
-def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
-    """Returns the places that may hold the value in a damaged nvpair. `label` is where the attribute with
-    the name begins."""
-    text, near = name.string, max(0, name.start() - _MAX_LOOKBACK)
-    begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
+def _in_damaged_tag(name: re.Match[bytes], name_attribute_start: int) -> list[tuple[int, int]]:
+    """Returns the places that may hold the value in a damaged nvpair."""
+    text, earliest_start = name.string, max(0, name.start() - _MAX_LOOKBACK)
+    begin = max(
+        earliest_start,
+        text.rfind(b"/>", earliest_start, name_attribute_start),
+        text.rfind(b"<nvpair", earliest_start, name_attribute_start),
+    )
     if all(text.find(word, begin, name.end() + 200) < 0 for word in (b"nvpair", b"value=")):
         return []
     following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(text, name.end())
     end = following.start() if following else len(text)
     after = _skip(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
-    earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, label)
-    return [*([(earlier.end(), label)] if earlier else []), (after, end)]
+    earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, name_attribute_start)
+    return [*([(earlier.end(), name_attribute_start)] if earlier else []), (after, end)]
 
 
 def _statement_before(name: re.Match[bytes]) -> bytes:
@@ -386,7 +394,7 @@ def _in_parameters(name: re.Match[bytes]) -> bool:
     return any(re.search(sign, before) for sign in signs)
 
 
-def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
+def damaged_value_place(name: re.Match[bytes]) -> tuple[int, int]:
     """Returns the place of what follows a name, up to where something else certainly begins; (0, 0) if the
     name has no value."""
     text, before, in_params = name.string, _statement_before(name), _in_parameters(name)
@@ -409,11 +417,11 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
     outside = before.rstrip(b"\"'\\")
     if not in_params or not outside[-1:].isspace() or _open_quote(outside):
         return 0, 0
-    glued = re.match(_GLUED, name[0])
+    glued = re.match(_NAME_JOINED_TO_VALUE, name[0])
     if text[name.end() : name.end() + 1] == b"=" or not (glued or is_secret_name(name[0])):
         return 0, 0
-    at = _skip(_BLANKS, text, name.start() + glued.end() if glued else name.end())
-    return at, _words_end(text, at, in_params)
+    at = _skip(BLANKS, text, name.start() + glued.end() if glued else name.end())
+    return at, value_end(text, at, in_params)
 
 
 def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tuple[int, int]:
@@ -424,37 +432,37 @@ def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tup
         # The whole pair is quoted, as in "passwd=a b", so the value goes up to the closing quote.
         end = _skip(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
         if end > at:
-            following = _skip(_BLANKS, text, end + 1)
+            following = _skip(BLANKS, text, end + 1)
             more = (
                 in_params
                 and following > end + 1
                 and not re.compile(_AFTER_PARAMETER).match(text, following)
             )
-            return at, _words_end(text, following, in_params) if more else end
-    start = _skip(_BLANKS, text, at)
+            return at, value_end(text, following, in_params) if more else end
+    start = _skip(BLANKS, text, at)
     if start > at and re.compile(_AFTER_PARAMETER).match(text, start):
         return 0, 0
-    return start, _words_end(text, start, in_params)
+    return start, value_end(text, start, in_params)
 
 
 def _open_quote(before: bytes) -> bytes:
     """Returns the quote that is still open at the end of a text; empty if there is none."""
-    unclosed = re.search(rb"[\"']", re.sub(_QUOTED, b"", before.rpartition(b"<")[2]))
+    unclosed = re.search(rb"[\"']", re.sub(QUOTED_STRING, b"", before.rpartition(b"<")[2]))
     return unclosed[0] if unclosed else b""
 
 
-def _words_end(text: bytes, at: int, in_params: bool) -> int:
+def value_end(text: bytes, at: int, in_params: bool) -> int:
     """Returns the end of the value that begins at `at`. Among the parameters of a resource (`in_params`),
     the value also includes the following words, up to the next parameter or keyword."""
     while True:
-        end = _skip(_SECRET_WORD, text, at)
+        end = _skip(SHELL_WORD, text, at)
         quote = text[end : end + 1]
         if quote in (b'"', b"'"):
             # The quote is not closed, or only in the next line if the text was wrapped.
             wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
-            return _skip(_REST_OF_LINE + wrapped, text, end)
+            return _skip(REST_OF_LINE + wrapped, text, end)
         end = _skip(_WRAPPED, text, end) if end - at > _MIN_WRAPPED_LENGTH else end
-        following = _skip(_BLANKS, text, end)
+        following = _skip(BLANKS, text, end)
         if not in_params or following == at or re.compile(_AFTER_PARAMETER).match(text, following):
             return end
         at = following
@@ -465,9 +473,6 @@ def _skip(pattern: bytes, text: bytes, at: int) -> int:
     match = re.compile(pattern).match(text, at)
     return match.end() if match else at
 
-
-# Any argument of an unknown program may be a password. So arguments are shown only for the programs that
-# hadoctor understands, whose secrets `secret_places` finds.
 
 _CLUSTER_COMMAND = (
     rb"(?<![\w.-])(?:(?:pcs|crm|\$\{?_?(?:PCS|CRM|pcs|crm)\w{0,9}\}?\"?)[ \t]+(?:[a-z$\\]|-[fFw] |--)"
@@ -498,7 +503,7 @@ _WRAPPERS = {
 }
 """The programs that run another one, each with the letters of its options that take a value, and the number
 of its operands."""
-_ANNOUNCED = (
+_COMMAND_INTRODUCTION = (
     rb"COMMAND=|\bCMD \(|\b(?i:execut(?:e|ing)|run(?:ning)?|calling|command(?: failed| line)?|cmd)"
     rb"(?: command)?(?:(?::|=|: | )[\"'`\[]? ?(?=/(?:[\w.-]{1,40}/){0,6}(?:s?bin|exe|libexec)/)"
     rb"|(?:=|: )[\"'`\[]? ?(?=/|(?:[\w.-]{1,40} ){1,4}-{1,2}[A-Za-z]))|\bExecuting: "
@@ -512,7 +517,7 @@ _BEFORE_OPTION = (
 sentence may mention one, as in "no -T specified"."""
 _COMMAND_WORD = (
     rb"(?:[ \t]|\\\r?\n)*(?!(?:[]|;]|&&|\|\||failed|returned|exited)[:,.]?(?!\S)|\(code=)"
-    rb"((?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % _QUOTED
+    rb"((?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % QUOTED_STRING
 )
 """A word of a command within other text, and the punctuation after it."""
 _PATH = rb"\d?>{0,2}(?:/[\w.-]+){2,}/?"
@@ -526,7 +531,7 @@ def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
     if not re.search(rb"[ \t]--?[A-Za-z]|[ =:(\"'`\[]/|Executing: |COMMAND=", text):
         return
     starts = re.compile(
-        rb"(?P<announced>%s)|(?=%s)|%s" % (_ANNOUNCED, _CLUSTER_COMMAND, _BEFORE_OPTION)
+        rb"(?P<announced>%s)|(?=%s)|%s" % (_COMMAND_INTRODUCTION, _CLUSTER_COMMAND, _BEFORE_OPTION)
     )
     start = starts.search(text)
     while start:
@@ -555,18 +560,16 @@ def unknown_argument_places(text: bytes, words: list[tuple[int, int]]) -> list[t
         return []
     understood = re.compile(_CLUSTER_COMMAND).search(text, words[0][0], words[-1][1])
     limit = understood.start() if understood else len(text)
-    # `with_value` has the letters of the current wrapper's options that take a value. `skipped` is the number
-    # of words that still belong to the wrapper.
-    with_value, skipped = b"", 0
+    letters_with_value, wrapper_words_left = b"", 0
     for number, (start, end) in enumerate(words):
         word = text[start:end]
         name = word.rpartition(b"/")[2]
         if word.startswith(b"-"):
-            skipped += len(word) == 2 and word[1] in with_value
-        elif skipped:
-            skipped -= 1
+            wrapper_words_left += len(word) == 2 and word[1] in letters_with_value
+        elif wrapper_words_left:
+            wrapper_words_left -= 1
         elif name in _WRAPPERS:
-            with_value, skipped = _WRAPPERS[name]
+            letters_with_value, wrapper_words_left = _WRAPPERS[name]
         elif re.fullmatch(_UNDERSTOOD_PROGRAM, name):
             break
         elif not re.match(rb"\w+=", word):
@@ -593,21 +596,17 @@ def _without_prose(text: bytes, arguments: list[tuple[int, int]]) -> Iterator[tu
         previous_end, takes_value = end, bool(option) and len(word) == 2
 
 
-# Removes secrets from what leaves a node: its answers over ssh, and its saved facts. Unlike the texts
-# that `mask_secrets` prepares for people, these are still to be parsed and checked: their syntax and
-# positions stay valid, and different keys stay different.
-
 _MASKING_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
 _MOUNT_OPTION = re.compile(rb"[^\s,]+")
-_CHANGE = re.compile(rb"nvpair\[@id='[^']{0,300}?([^'-]{0,100})'\].{0,200}?@value=(.*)")
+_LOGGED_CHANGE = re.compile(rb"nvpair\[@id='[^']{0,300}?([^'-]{0,100})'\].{0,200}?@value=(.*)")
 """Matches the log line in which Pacemaker records a new value. Group 1 is the end of the nvpair's id, which
 usually is the name of the parameter, and group 2 is the value."""
 _KEY_SYNTAX = re.compile(rb"[\s{}]|(?<=\s)#")
 """The characters of a key that affect how its line is parsed."""
-_GARBLED = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
+_SECRET_CHARACTER = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
 """Matches each character of a secret. Group 1 has those that get no star: line ends, and typographic
 quotes, dashes and spaces, which come from a web page and must still be found by the rules."""
-_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
+EXIT_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
 _ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
 KEY_MIN = 128
 """The shortest key that corosync accepts. A shorter one might be guessed from its digest."""
@@ -630,7 +629,7 @@ class Masks:
                 places = list(secret_value_places(cib, lambda _: (0, 0)))
             else:
                 # In crm or pcs text, names cannot be told from other words without a parser.
-                places = list(secret_value_places(cib, _damaged_value))
+                places = list(secret_value_places(cib, damaged_value_place))
                 public.update(re.findall(rb"[\w.-]+", starred(cib, places)))
             known.update(_unquoted(cib[start:end]) for start, end in places)
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
@@ -653,7 +652,7 @@ class Masks:
     def text(self, data: bytes, path: str = "") -> bytes:
         """Masks the secrets in a file, or in the output of a command."""
         data = _mask_by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
-        data = _REASON.sub(
+        data = EXIT_REASON.sub(
             lambda reason: _replace_last_group(reason, 1, _hide(self.in_messages, reason[1])), data
         )
         return _hide(self._anywhere, data)
@@ -685,7 +684,9 @@ def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
         return value.span() if value else (0, 0)
 
     masked, position = bytearray(data), 0
-    changes = (change.span(2) for change in _CHANGE.finditer(data) if is_secret_name(change[1]))
+    changes = (
+        change.span(2) for change in _LOGGED_CHANGE.finditer(data) if is_secret_name(change[1])
+    )
     for start, end in (*secret_value_places(data, value_after), *changes):
         masked[start:end] = _stars(data[start:end])
     for start, end in sorted(corosync_key_places(data), key=lambda place: (place[0], -place[1])):
@@ -724,7 +725,7 @@ def _unescaped(value: bytes) -> bytes:
 def _stars(value: bytes) -> bytes:
     inner = _unquoted(value)
     quote = value[:1] if inner != value else b""
-    return quote + _GARBLED.sub(lambda match: match[1] or b"*", inner) + quote
+    return quote + _SECRET_CHARACTER.sub(lambda match: match[1] or b"*", inner) + quote
 
 
 def _replace_last_group(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
