@@ -1,11 +1,14 @@
 """Generates all files of a new cluster from a short description.
 
-* `description` defines the description of a cluster.
-* `read`, `read_nodes` and `values` read a description from TOML.
-* `ask` builds one interactively, and `start_from` builds one from an existing cluster.
-* `values` also builds one from command line options, and writes it as TOML.
-* `configuration` turns a description into resources and constraints.
-* `workloads` adds the resources of applications such as SAP HANA.
-* `node_files` writes the individual files.
-* `files` adds the README, checks all files with hadoctor's rules, and compares them with older ones.
-* `convert` converts an existing configuration to other formats."""
+* `description` defines the description of a cluster. `reading/` reads one from TOML, and `toml_text`
+  writes one.
+* `ask` builds one interactively, with `questions` and `host_defaults`. `options` builds one from the
+  command line, and `from_existing` from an existing cluster.
+* `pacemaker_config` turns a description into the resources and constraints of `cib_specs`.
+  `floating_ips` has those of addresses, and `workloads/` those of applications such as SAP HANA.
+* `corosync_conf`, `crm_script`, `pcs_script`, `firewall`, `host_files`, `install_script` and `readme`
+  write the individual files.
+* `files` puts them together and checks them with hadoctor's rules; `choices` lists the findings to
+  accept.
+* `manifest` compares them with an earlier output folder, and `installed` with the files on a node.
+* `conversion/` converts an existing configuration to other formats."""

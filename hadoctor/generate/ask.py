@@ -45,13 +45,13 @@ Answers = MutableMapping[str, str]
 """The answers by the key of the question."""
 Check = Callable[[str], str]
 """Validates an answer: returns why it is invalid, or an empty string."""
-Data = dict[str, Any]
+TomlTable = dict[str, Any]
 SECRET_KEY_PREFIX = "device "
 """The prefix of the keys in `Answers` that hold the parameters of a fence device, which may contain
 passwords."""
 NONE_ANSWER = "-"
 """The answer that means "none" when an empty answer would select the default."""
-_MAX_BYTES = 1 << 20
+MAX_FILE_BYTES = 1 << 20
 
 
 class HostDefaults(NamedTuple):
@@ -75,7 +75,7 @@ class Assumption(NamedTuple):
 class Request(NamedTuple):
     """What the user wants to have generated."""
 
-    description: Data
+    description: TomlTable
     folder: str
     authkey: bool
 
@@ -89,18 +89,18 @@ class Questions:
         self._asked: set[str] = set()
 
     def ask_until_valid(
-        self, key: str, question: str, check: Check, *, default: str = "", none: str = ""
+        self, key: str, question: str, check: Check, *, default: str = "", empty_means: str = ""
     ) -> str:
         """Repeats the question until the answer is valid. `key` identifies the question in the remembered
-        answers. If `none` is given, an empty answer is allowed, and `none` tells the user what it means."""
+        answers. An empty answer is only allowed with `empty_means`, which is shown to the user."""
         default = self._answers.get(key, default)
-        if none:
-            question += f" ({NONE_ANSWER if default else 'empty'}: {none})"
+        if empty_means:
+            question += f" ({NONE_ANSWER if default else 'empty'}: {empty_means})"
         error = ""
         while True:
             answer = self._ask(f"{error}{question}", default)
-            answer = "" if none and answer == NONE_ANSWER else answer
-            error = "" if none and not answer else check(answer)
+            answer = "" if empty_means and answer == NONE_ANSWER else answer
+            error = "" if empty_means and not answer else check(answer)
             if not error:
                 self._answers[key] = answer
                 return answer
@@ -110,7 +110,7 @@ class Questions:
         """Returns the answer to an optional question, which is asked only at the first call."""
         if key not in self._asked:
             self._asked.add(key)
-            self.ask_until_valid(key, question, check, none="none")
+            self.ask_until_valid(key, question, check, empty_means="none")
         return self._answers[key]
 
     def has_answer(self, key: str) -> bool:
@@ -136,7 +136,7 @@ class Questions:
                 return True
             key, equals, value = (part.strip() for part in answer.partition("="))
             value = "" if value == NONE_ANSWER else value
-            error = _check_choice(tuple(assumptions))(key) or (
+            error = check_choice(tuple(assumptions))(key) or (
                 assumptions[key].check(value) if equals else f"Write it as {key}=VALUE"
             )
             if not error:
@@ -145,11 +145,11 @@ class Questions:
             preface = f"{error}. "
 
 
-def ask_all(ask: Ask, world: World, answers: Answers, given: Mapping[str, str]) -> Request:
+def ask_all(ask: Ask, world: World, answers: Answers, from_options: Mapping[str, str]) -> Request:
     """Asks all questions on the host `world`. `answers` holds earlier answers; new ones are added to it
-    immediately. `given` has the settings that the command line has decided."""
+    immediately. `from_options` has the settings from the command line."""
     questions, host = Questions(ask, answers), read_host_defaults(world)
-    nodes = _ask_nodes(questions, host, _hosts_file_addresses(world))
+    nodes = _ask_nodes(questions, host, hosts_file_addresses(world))
     addresses = _ask_floating_ips(questions, host)
     fencing = _ask_fencing(questions, [node["name"] for node in nodes])
     agents = [service["agent"] for address in addresses for service in address["services"]]
@@ -162,12 +162,16 @@ def ask_all(ask: Ask, world: World, answers: Answers, given: Mapping[str, str]) 
         settings = questions.settings(assumptions)
         if settings["firewall"] != NONE:
             assumptions["open"] = _assume_open_ports(questions, world, agents)
-        assumptions |= _assume_output(world, host, settings, {**answers, **given}.get("folder"))
-        assumptions = {key: assumed for key, assumed in assumptions.items() if key not in given}
+        assumptions |= _assume_output(
+            world, host, settings, {**answers, **from_options}.get("folder")
+        )
+        assumptions = {
+            key: assumed for key, assumed in assumptions.items() if key not in from_options
+        }
         if questions.confirm(heading, assumptions):
             break
-    settings = {**questions.settings(assumptions), **given}
-    data: Data = {"cluster": {"name": settings["name"]}, "nodes": nodes}
+    settings = {**questions.settings(assumptions), **from_options}
+    data: TomlTable = {"cluster": {"name": settings["name"]}, "nodes": nodes}
     if settings["transport"] != "knet":
         data["cluster"]["transport"] = settings["transport"]
     if host.corosync != DEFAULT:
@@ -185,11 +189,11 @@ def ask_all(ask: Ask, world: World, answers: Answers, given: Mapping[str, str]) 
 def _assume_cluster(
     host: HostDefaults, node_count: int, agents: list[str]
 ) -> dict[str, Assumption]:
-    name = next(filter(CLUSTER_NAME.fits, map(_service_name, agents)), "cluster")
+    name = next(filter(CLUSTER_NAME.fits, map(service_name, agents)), "cluster")
     usable = tuple(transports(host.corosync))
     assumptions = {
         "name": Assumption(name, "the name of the cluster", _check_form(CLUSTER_NAME)),
-        "transport": Assumption(usable[0], "with encryption", _check_choice(usable)),
+        "transport": Assumption(usable[0], "with encryption", check_choice(usable)),
     }
     # Only an even number of nodes can split into equal halves, between which a quorum device decides.
     if node_count % 2 == 0:
@@ -197,18 +201,19 @@ def _assume_cluster(
             "", "or a host outside the cluster", lambda text: text and _check_form(HOST)(text)
         )
     reason = f"or {either(FIREWALLS[1:])}" if host.firewall == NONE else "as on this host"
-    return {**assumptions, "firewall": Assumption(host.firewall, reason, _check_choice(FIREWALLS))}
+    return {**assumptions, "firewall": Assumption(host.firewall, reason, check_choice(FIREWALLS))}
 
 
 def _assume_open_ports(questions: Questions, world: World, agents: list[str]) -> Assumption:
     """Returns the ports of sshd and of the services. It asks for those that this host cannot tell."""
-    ports, check = _ssh_ports(world), _check_list(OPEN_PORT)
-    for agent in () if questions.has_answer("open") else agents:
-        question = f"Ports that clients of {agent} connect to, e.g. tcp/443"
-        ports += _service_ports(world, agent) or _split_words(
-            questions.ask_once(f"ports {agent}", question, check)
-        )
-    reason = f"to everyone, for {', '.join(['ssh', *map(_service_name, agents)])}"
+    ports, check = ssh_ports(world), _check_list(OPEN_PORT)
+    if not questions.has_answer("open"):
+        for agent in agents:
+            question = f"Ports that clients of {agent} connect to, e.g. tcp/443"
+            ports += service_ports(world, agent) or _split_words(
+                questions.ask_once(f"ports {agent}", question, check)
+            )
+    reason = f"to everyone, for {', '.join(['ssh', *map(service_name, agents)])}"
     return Assumption(",".join(dict.fromkeys(ports)), reason, check)
 
 
@@ -220,12 +225,12 @@ def _assume_output(
     if transport and transport.encrypts:
         # The cluster of an earlier folder may be running, and a node with a new key could not join it.
         is_new = isinstance(
-            world.read(os.path.abspath(f"{folder}/corosync.conf"), _MAX_BYTES), Unknown
+            world.read(os.path.abspath(f"{folder}/corosync.conf"), MAX_FILE_BYTES), Unknown
         )
         value, reason = (
             ("yes", "create an authkey") if is_new else ("no", "the folder has a cluster")
         )
-        yield "key", Assumption(value, reason, _check_choice(("yes", "no")))
+        yield "key", Assumption(value, reason, check_choice(("yes", "no")))
     path = Form(lambda text: bool(text) and text.isprintable(), "the name of a folder")
     yield "folder", Assumption(folder, "write the files there", _check_form(path))
 
@@ -254,8 +259,7 @@ def upgraded_answers(saved: Mapping[str, str]) -> dict[str, str]:
 
 
 def _check_form(form: Form) -> Check:
-    """Returns a check that an answer has a form, such as that of a host name. `form.words` describes the
-    form."""
+    """Returns a check that an answer has a form, such as that of a host name."""
     return lambda text: (
         "" if form.fits(text) else f"'{text}' is not valid; expected {form.expected}"
     )
@@ -267,7 +271,7 @@ def _check_list(form: Form) -> Check:
     return lambda text: next(filter(None, map(check, _split_words(text))), "")
 
 
-def _check_choice(words: tuple[str, ...]) -> Check:
+def check_choice(words: tuple[str, ...]) -> Check:
     return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
@@ -290,29 +294,33 @@ def _split_words(text: str) -> list[str]:
     return [word for word in re.split(r"[,\s]+", text) if word]
 
 
-def _ask_nodes(questions: Questions, host: HostDefaults, known: Mapping[str, str]) -> list[Data]:
-    """Asks for all nodes at once. `known` has addresses by host name."""
+def _ask_nodes(
+    questions: Questions, host: HostDefaults, known_addresses: Mapping[str, str]
+) -> list[TomlTable]:
+    """Asks for all nodes at once. `known_addresses` has addresses by host name."""
 
     def check(text: str) -> str:
-        nodes = _parse_nodes(text, host, known)
+        nodes = _parse_nodes(text, host, known_addresses)
         missing = [node["name"] for node in nodes if not node["addresses"]]
         if missing and len(nodes) > 1:
             # This host comes last, as its addresses follow from those of the others.
             name = min(missing, key=lambda name: name == host.name)
             return f"Write '{name}' as NAME=ADDRESS"
-        values = Values(TomlPositions(""))
-        read_nodes(values, nodes, next(iter(transports(host.corosync).values())))
-        return values.problems[0].message if values.problems else ""
+        validator = Values(TomlPositions(""))
+        read_nodes(validator, nodes, next(iter(transports(host.corosync).values())))
+        return validator.problems[0].message if validator.problems else ""
 
     first = host.name if NODE_NAME.fits(host.name) and host.addresses else "node1=10.0.0.1"
     question = f"All nodes, e.g. {first} other=10.0.0.2 (two links: 10.0.0.2,10.1.0.2)"
-    return _parse_nodes(questions.ask_until_valid("nodes", question, check), host, known)
+    return _parse_nodes(questions.ask_until_valid("nodes", question, check), host, known_addresses)
 
 
-def _parse_nodes(text: str, host: HostDefaults, known: Mapping[str, str]) -> list[Data]:
+def _parse_nodes(
+    text: str, host: HostDefaults, known_addresses: Mapping[str, str]
+) -> list[TomlTable]:
     """Reads a list such as `n1 n2=10.0.0.2,10.1.0.2`. If this host has no addresses there, it gets its own
-    in the networks of another node. Other nodes get theirs from `known`."""
-    nodes: list[Data] = []
+    in the networks of another node. Other nodes get theirs from `known_addresses`."""
+    nodes: list[TomlTable] = []
     for word in _split_words(text):
         name, _, address = word.partition("=")
         if nodes and nodes[-1]["addresses"] and is_address(word):
@@ -321,7 +329,7 @@ def _parse_nodes(text: str, host: HostDefaults, known: Mapping[str, str]) -> lis
             nodes.append({"name": name, "addresses": [address] if address else []})
     incomplete = [node for node in nodes if not node["addresses"]]
     for node in incomplete:
-        node["addresses"] = known.get(node["name"].lower(), "").split()
+        node["addresses"] = known_addresses.get(node["name"].lower(), "").split()
     for node in incomplete:
         if node["name"] in (host.name, short_name(host.name)):
             peer: list[str] = next((other["addresses"] for other in nodes if other is not node), [])
@@ -330,14 +338,14 @@ def _parse_nodes(text: str, host: HostDefaults, known: Mapping[str, str]) -> lis
     return nodes
 
 
-def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[Data]:
+def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[TomlTable]:
     question = "Floating addresses, e.g. 10.0.0.100 or vip=10.0.0.100/24"
     text = questions.ask_once("floating", question, _check_named(_floating_ip_error))
-    addresses: list[Data] = []
+    addresses: list[TomlTable] = []
     for number, (name, ip) in enumerate(_named_values(text), 1):
         address, slash, prefix = ip.partition("/")
         # The default names are vip, vip2, vip3 …
-        entry: Data = {"name": name or f"vip{number if addresses else ''}", "ip": address}
+        entry: TomlTable = {"name": name or f"vip{number if addresses else ''}", "ip": address}
         if slash:
             entry["prefix"] = int(prefix)
         elif local := _local_address(address, host):
@@ -346,19 +354,18 @@ def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[Data]:
     return addresses
 
 
-def _ask_services(questions: Questions, number: int, address: str) -> list[Data]:
+def _ask_services(questions: Questions, number: int, address: str) -> list[TomlTable]:
     """Asks for the services that move with a floating IP. `number` is the position of that IP, from 1."""
     question = f"Services that move with {address}, e.g. systemd:nginx or web=systemd:nginx"
     text = questions.ask_once(
         f"services {number}", question, _check_named(_check_form(SERVICE_AGENT))
     )
     return [
-        {"name": name or _service_name(agent), "agent": agent}
-        for name, agent in _named_values(text)
+        {"name": name or service_name(agent), "agent": agent} for name, agent in _named_values(text)
     ]
 
 
-def _service_name(agent: str) -> str:
+def service_name(agent: str) -> str:
     return re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
 
 
@@ -374,7 +381,7 @@ def _local_address(address: str, host: HostDefaults) -> HostAddress | None:
     return next((local for local in host.addresses if local.network.holds(literal)), None)
 
 
-def _ask_fencing(questions: Questions, names: list[str]) -> Data:
+def _ask_fencing(questions: Questions, names: list[str]) -> TomlTable:
     question = (
         "Fence agent, e.g. fence_ipmilan, or 'none' (a hung node can then corrupt shared data)"
     )
@@ -388,12 +395,12 @@ def _ask_fencing(questions: Questions, names: list[str]) -> Data:
             break
         if (
             questions.ask_until_valid(
-                "no fencing", confirmation, _check_choice(("yes", "no")), default="no"
+                "no fencing", confirmation, check_choice(("yes", "no")), default="no"
             )
             == "yes"
         ):
             return {"agent": NONE}
-    nodes: Data = {}
+    nodes: TomlTable = {}
     for name in names:
         text = questions.ask_until_valid(
             f"{SECRET_KEY_PREFIX}{name}",
@@ -417,9 +424,11 @@ def _check_fence_device(agent: str, name: str) -> Check:
             return "Each parameter has the form NAME=VALUE"
         # Runs the reader of a description on this one device. There is no TOML text, so positions are not
         # needed.
-        values = Values(TomlPositions(""))
-        read_fencing(values, {"agent": agent, "nodes": {name: parameters}}, [NodeSpec(name, 1, ())])
-        return values.problems[0].message if values.problems else ""
+        validator = Values(TomlPositions(""))
+        read_fencing(
+            validator, {"agent": agent, "nodes": {name: parameters}}, [NodeSpec(name, 1, ())]
+        )
+        return validator.problems[0].message if validator.problems else ""
 
     return check
 
@@ -428,8 +437,6 @@ def _parse_parameters(text: str) -> dict[str, str]:
     words = (word.partition("=") for word in shlex.split(text))
     return {key: value for key, _, value in words}
 
-
-# Facts about this host, as defaults for the questions.
 
 _FIREWALL_BY_UNIT = {
     "ufw": "ufw",
@@ -451,11 +458,11 @@ def read_host_defaults(world: World) -> HostDefaults:
 
 
 def _read_text(world: World, path: str) -> str:
-    data = world.read(path, _MAX_BYTES)
+    data = world.read(path, MAX_FILE_BYTES)
     return "" if isinstance(data, Unknown) else data.decode("latin-1")
 
 
-def _hosts_file_addresses(world: World) -> dict[str, str]:
+def hosts_file_addresses(world: World) -> dict[str, str]:
     """Returns the first address of each name in /etc/hosts, without loopback addresses."""
     return {
         name.lower(): address
@@ -464,7 +471,7 @@ def _hosts_file_addresses(world: World) -> dict[str, str]:
     }
 
 
-def _ssh_ports(world: World) -> list[str]:
+def ssh_ports(world: World) -> list[str]:
     """Returns the ports in sshd's configuration. On each node, the install script also asks sshd itself."""
     main = "/etc/ssh/sshd_config"
     names = world.names(f"{main}.d")
@@ -474,13 +481,13 @@ def _ssh_ports(world: World) -> list[str]:
     return [f"tcp/{port}" for port in re.findall(r"(?mi)^[ \t]*port[ \t=]+(\d+)", text) or ["22"]]
 
 
-def _service_ports(world: World, agent: str) -> list[str]:
+def service_ports(world: World, agent: str) -> list[str]:
     """Returns the ports of a service from the catalogue, or else from its configuration on this host."""
     entry = catalogue_entry(agent)
     if entry is None:
         return []
     # The questions give an agent no parameters, so its defaults apply.
-    entry = fill_in(entry, _service_name(agent), lambda _: "")
+    entry = fill_in(entry, service_name(agent), lambda _: "")
     ports = (f"tcp/{port}" for port in entry.ports or configured_ports(world, entry))
     return list(filter(OPEN_PORT.fits, ports))
 

@@ -1,7 +1,4 @@
-"""Builds Pacemaker's resources, constraints and settings from the user's description of a new cluster.
-
-`cluster.workload` is a ready-made set of resources for an application such as SAP HANA. `monitor(a, b)` is a
-monitor operation with an interval of `a` and a timeout of `b` seconds."""
+"""Builds Pacemaker's resources, constraints and settings from the user's description of a new cluster."""
 
 from __future__ import annotations
 
@@ -47,10 +44,13 @@ _RESOURCE_DEFAULTS = {
 _CLOUD_FENCING = {
     "fence_azure_arm": (
         {"power_timeout": "240", "pcmk_monitor_timeout": "120", "pcmk_monitor_retries": "4"},
-        monitor(3600, 120),
+        monitor(interval=3600, timeout=120),
     ),
-    "fence_aws": ({"power_timeout": "600", "pcmk_reboot_retries": "4"}, monitor(300, 60)),
-    "fence_gce": ({"pcmk_monitor_retries": "4"}, monitor(300, 120)),
+    "fence_aws": (
+        {"power_timeout": "600", "pcmk_reboot_retries": "4"},
+        monitor(interval=300, timeout=60),
+    ),
+    "fence_gce": ({"pcmk_monitor_retries": "4"}, monitor(interval=300, timeout=120)),
 }
 """Parameters and monitor for the agents that call a provider's API, which is slow at times."""
 
@@ -118,7 +118,7 @@ def _fence_device(cluster: Description, node: str) -> PrimitiveSpec:
     """Returns the device that fences `node`. Parameters in the description take precedence over the
     timeouts and delays that are added here."""
     agent = cluster.fencing.agent
-    added, monitor_operation = dict[str, str](), monitor(60, 60)
+    added, monitor_operation = dict[str, str](), monitor(interval=60, timeout=60)
     if _uses_cloud_fencing(cluster):
         required, monitor_operation = _CLOUD_FENCING.get(agent, ({}, monitor_operation))
         added = {**required, "pcmk_reboot_timeout": str(PLATFORMS[cluster.platform].fence_timeout)}
@@ -186,10 +186,7 @@ def _timeout(agent: str, action: str, minimum: int) -> str:
     )
 
 
-# The resources of a floating IP. Cloud networks ignore ARP, so a load balancer or a route has to
-# follow the address there.
-
-_ADDRESS_OPERATIONS = (monitor(10, 20), *timeouts(start=20, stop=20))
+_ADDRESS_OPERATIONS = (monitor(interval=10, timeout=20), *timeouts(start=20, stop=20))
 _NOT_STICKY = {"resource-stickiness": "0"}
 """Meta attributes that turn off the stickiness of the resource that answers a load balancer's health probe.
 The stickiness of a group is the sum over its members. As the group is colocated with the promoted instance of
@@ -211,7 +208,7 @@ def address_resources(cluster: Description, floating: FloatingIp) -> tuple[Primi
     parameters = {"ip": str(floating.address)}
     if floating.routing_table:
         parameters |= {"routing_table": floating.routing_table, "interface": floating.nic}
-        operations = (monitor(60, 60), *timeouts(start=180, stop=180))
+        operations = (monitor(interval=60, timeout=60), *timeouts(start=180, stop=180))
         return (
             PrimitiveSpec(floating.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),
         )
@@ -234,7 +231,7 @@ def _probe_resource(cluster: Description, floating: FloatingIp) -> PrimitiveSpec
         port = {"port": str(floating.probe_port)}
         return PrimitiveSpec(name, "ocf:heartbeat:azure-lb", port, _ADDRESS_OPERATIONS, _NOT_STICKY)
     if cluster.distribution == "rhel":
-        operations = (monitor(10, 100), *timeouts(start=100, stop=100))
+        operations = (monitor(interval=10, timeout=100), *timeouts(start=100, stop=100))
         return PrimitiveSpec(name, f"systemd:haproxy@{floating.name}", {}, operations, _NOT_STICKY)
     socat = {
         "binfile": "/usr/bin/socat",
@@ -270,11 +267,6 @@ def _probe_instructions(cluster: Description, floating: FloatingIp) -> str:
             " port, and leave it disabled."
         )
     return "Install socat on every node."
-
-
-# Deliberate choices that rules warn about. The description has to state them explicitly, and the generated
-# files mention them. `files.generate` refuses any other finding in the generated files, and nothing is
-# written then.
 
 
 class Choice(NamedTuple):
@@ -341,5 +333,5 @@ def choices(cluster: Description) -> Iterator[Choice]:
         )
 
 
-def _choice(words: str, codes: str, meaning: str) -> Choice:
-    return Choice(words, frozenset(codes.split()), meaning)
+def _choice(setting: str, codes: str, meaning: str) -> Choice:
+    return Choice(setting, frozenset(codes.split()), meaning)

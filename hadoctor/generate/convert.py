@@ -1,7 +1,4 @@
-"""Converts a corosync or Pacemaker configuration to other formats.
-
-A corosync.conf can become the daemon's cmap, JSON or a tree. A Pacemaker configuration can become CIB XML,
-crm text, a pcs script, JSON or a tree."""
+"""Finds the configurations in a file, and converts the first one that supports the requested format."""
 
 from __future__ import annotations
 
@@ -50,8 +47,8 @@ def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
     no warning for a corosync.conf, crm file or CIB that is a whole file and not named like a template: the
     real program would also treat such placeholders as text."""
     source, kind = part.source, part.kind
-    # `source.file` differs from `source` if the text was extracted from a larger file.
-    is_ordinary_file = kind != PCS and source.file is source and not is_template(source.name)
+    is_extracted = source.file is not source
+    is_ordinary_file = kind != PCS and not is_extracted and not is_template(source.name)
     if is_ordinary_file or not may_have_placeholders(source.data, kind):
         return ()
     from hadoctor.collect.inputs.templates.placeholders import (
@@ -69,18 +66,16 @@ def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
     return ((source.span(*min(places)), why),) if places else ()
 
 
-def convert(configs: list[Convertible], to: str) -> Converted | None:
-    """Converts the first configuration that supports the format `to`; returns None if none does."""
-    convertible = [config for config in configs if to in config.forms]
+def convert(configs: list[Convertible], format_name: str) -> Converted | None:
+    """Converts the first configuration that supports the format `format_name`; returns None if none does."""
+    convertible = [config for config in configs if format_name in config.forms]
     if not convertible:
         return None
     first, *others = convertible
-    converted = first.convert(to)
+    converted = first.convert(format_name)
     skipped = ((config.at, "not converted: another configuration begins here") for config in others)
     return converted._replace(refusals=(*first.refusals, *converted.refusals, *skipped))
 
-
-# What can be converted, and what a conversion gives.
 
 Messages = tuple[tuple[Span, str], ...]
 """Messages for the user, each with its place in the input."""
@@ -107,11 +102,8 @@ class Convertible(NamedTuple):
     convert: Callable[[str], Converted]
     """Converts the configuration to the format with the given name."""
     refusals: Messages = ()
-    """Warnings that apply to every format; the function `convert` of this module adds them to the
+    """Warnings that apply to every format; `convert.convert` adds them to the
     result."""
-
-
-# Output formats for a corosync.conf.
 
 
 def cmap(document: Document, target: Target) -> str:
@@ -160,7 +152,6 @@ def _corosync_tree_lines(root: Section) -> Iterator[str]:
     todo: list[tuple[int, Any]] = [(0, child) for child in reversed(root.children)]
     while todo:
         depth, node = todo.pop()
-        # `origin` maps a span back to the user's file, and `first` is the position at which it starts.
         line, column = origin(node.name_span if isinstance(node, Section) else node.span).first
         place = f"{line}:{column}".ljust(8) + "  " * min(depth, MAX_SECTION_DEPTH)
         if isinstance(node, Pair):
@@ -194,19 +185,16 @@ COROSYNC_FORMS: dict[str, Callable[[Document, Target], str]] = {
 
 
 def corosync_configuration(source: Source, targets: Targets) -> Convertible:
-    def convert_to(to: str) -> Converted:
+    def convert_to(format_name: str) -> Converted:
         document = parse(source, targets.corosync)
         refusals = (
             (problem.at, problem.kind.value)
             for problem in document.problems
             if problem.rejects_file
         )
-        return Converted(COROSYNC_FORMS[to](document, targets.corosync), tuple(refusals))
+        return Converted(COROSYNC_FORMS[format_name](document, targets.corosync), tuple(refusals))
 
     return Convertible(source.span(0, 0), COROSYNC_FORMS, convert_to)
-
-
-# Output formats for a Pacemaker configuration.
 
 
 def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
@@ -225,13 +213,13 @@ def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Ite
     pacemaker = model if isinstance(model, Pacemaker) else None
     missing = tuple(_omissions(file))
 
-    def convert_to(to: str) -> Converted:
+    def convert_to(format_name: str) -> Converted:
         if pacemaker is None:
             return Converted("", missing or ((at, "there is no <configuration> in it"),))
         schema = schema_version_of_cib(file.cib, targets) or schema_version_text(
             newest_schema(targets.pacemaker)
         )
-        converted = PACEMAKER_FORMS[to](pacemaker.configuration, targets, schema)
+        converted = PACEMAKER_FORMS[format_name](pacemaker.configuration, targets, schema)
         return converted._replace(refusals=(*missing, *converted.refusals))
 
     has_content = pacemaker and any(child.children for child in pacemaker.configuration.children)
@@ -271,7 +259,6 @@ def crm(configuration: Element, targets: Targets, schema: str) -> Converted:
 
 
 def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
-
     return pcs_script(configuration, targets)
 
 
@@ -318,8 +305,6 @@ PACEMAKER_FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
 """The converter for each output format. All take the same arguments; the last is the version of the CIB's
 schema."""
 
-
-# A Pacemaker configuration as a shell script with pcs commands.
 
 _PCS_SCRIPT_HEADER = """\
 #!/bin/sh

@@ -1,4 +1,4 @@
-"""The description of the cluster to generate."""
+"""Defines the description of the cluster to generate."""
 
 from __future__ import annotations
 
@@ -90,7 +90,7 @@ class Workload(NamedTuple):
     preparations: tuple[str, ...]
     """The steps that have to be done outside the cluster, for the README."""
     healthy: str
-    """The expected output of crm_mon for a healthy cluster, in words."""
+    """What crm_mon shows for a healthy cluster, in words."""
     takeover: str
     """Advice for testing a takeover."""
     token: int | None = None
@@ -172,8 +172,6 @@ class Description(NamedTuple):
         """Returns all floating IPs, including those of the workload."""
         return (*self.addresses, *(self.workload.addresses if self.workload else ()))
 
-
-# The parts of Pacemaker's configuration, before they are written for crmsh or pcs.
 
 Settings = Mapping[str, str]
 EMPTY: Settings = MappingProxyType({})

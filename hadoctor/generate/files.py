@@ -1,5 +1,4 @@
-"""Generates all files of a cluster, checks them with hadoctor's rules, and compares them with existing
-files."""
+"""Generates all files of a cluster, and checks them with hadoctor's rules before they are written."""
 
 from __future__ import annotations
 
@@ -69,36 +68,36 @@ def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
     are then added. Whatever the second check still finds prevents writing the files. A finding is accepted
     if `allow` has its code, or if it follows from a deliberate choice such as a cluster without fencing."""
     allowed = frozenset(allow)
-    deliberate = tuple(choices(cluster))
-    accepted_codes = frozenset().union(*(choice.codes for choice in deliberate))
+    deliberate_choices = tuple(choices(cluster))
+    accepted_codes = frozenset().union(*(choice.codes for choice in deliberate_choices))
     texts = _generate_texts(cluster)
     first_check = check_files(_encode_files(texts), cluster.targets)
-    # A finding for which the daemon rejects the file (`blocks`) does not count as a deliberate choice; only
+    # A finding for which the daemon rejects the file does not count as a deliberate choice; only
     # --allow accepts it.
-    chosen = tuple(
+    accepted = tuple(
         reported
         for reported in first_check.findings
         if reported.code in allowed
         or (reported.code in accepted_codes and reported.finding.blocks is None)
     )
-    final_texts = _add_suppressions(texts, chosen, deliberate)
+    final_texts = _add_suppressions(texts, accepted, deliberate_choices)
     final_texts["README.md"] = readme(
         cluster,
-        deliberate,
-        [reported for reported in chosen if reported.code in allowed],
-        _codes_expected_on_nodes(chosen),
+        deliberate_choices,
+        [reported for reported in accepted if reported.code in allowed],
+        _codes_expected_on_nodes(accepted),
     )
     final_check = check_files(_encode_files(final_texts), cluster.targets)
-    return Generated(_encode_files(final_texts), chosen, final_check.findings, final_check.broken)
+    return Generated(_encode_files(final_texts), accepted, final_check.findings, final_check.broken)
 
 
-def _codes_expected_on_nodes(chosen: tuple[Reported, ...]) -> list[str]:
+def _codes_expected_on_nodes(accepted: tuple[Reported, ...]) -> list[str]:
     """Returns the codes of the accepted findings in cluster.crm. `diagnose` will still report them, because
     suppression comments in that file have no effect on the running cluster."""
     return sorted(
         {
             reported.code
-            for reported in chosen
+            for reported in accepted
             if reported.finding.at.source.name.endswith("cluster.crm")
         }
     )
@@ -138,19 +137,19 @@ def _hadoctor_toml(cluster: Description) -> str:
 
 
 def _add_suppressions(
-    texts: dict[str, str], chosen: tuple[Reported, ...], deliberate: tuple[Choice, ...]
+    texts: dict[str, str], accepted: tuple[Reported, ...], deliberate_choices: tuple[Choice, ...]
 ) -> dict[str, str]:
     """Adds comments about deliberate choices to the files, which also silence the rules."""
     final_texts = dict(texts)
     for name in ("corosync.conf", "cluster.crm"):
         file_codes = {
-            reported.code for reported in chosen if reported.finding.at.source.name.endswith(name)
+            reported.code for reported in accepted if reported.finding.at.source.name.endswith(name)
         }
         # If several choices have the same code, the first one wins. A code without a choice comes from
         # --allow. Its comment does not name that option, as the crm shell crashes on two dashes in a
         # comment.
         setting_by_code = {
-            code: choice.words for choice in reversed(deliberate) for code in choice.codes
+            code: choice.words for choice in reversed(deliberate_choices) for code in choice.codes
         }
         reasons: dict[str, list[str]] = {}
         # Groups the codes by reason, for one comment each.
@@ -162,9 +161,6 @@ def _add_suppressions(
         ]
         final_texts[name] = "".join(lines) + texts[name]
     return final_texts
-
-
-# Checks the generated files with the rules before they are written.
 
 
 class FileCheck(NamedTuple):
@@ -188,13 +184,9 @@ def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
                 stream.write(data)
         report = run(subjects([folder], targets), select_rules((), ()), targets)
     unread = tuple(f"{unreadable.path}: {unreadable.error}" for unreadable in report.unreadable)
-    # `report.broken` lists the rules that crashed.
     broken = tuple(f"{failure.code}: {failure.error}" for failure in report.broken)
     return FileCheck(report.findings, (*unread, *broken))
 
-
-# An install script for each node: the part that depends on node and cluster, followed by
-# install.sh, which is always the same.
 
 INSTALL_SCRIPT = Path(__file__).with_name("install.sh")
 _FIREWALL_PROGRAMS = {
@@ -265,9 +257,6 @@ def _describe_packages(boot_files: list[BootFile]) -> str:
     return ", ".join(f"{package} on {name}" for name, package in packages.items())
 
 
-# SHA256SUMS: the files that a run has written to a folder, so that the next run recognises them
-# and notices later changes.
-
 MANIFEST_NAME = "SHA256SUMS"
 _MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
 """A checksum (group 1) and a file name without any folder (group 2)."""
@@ -276,7 +265,6 @@ _MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9
 def manifest(files: Mapping[str, bytes]) -> bytes:
     """Returns the content of SHA256SUMS, in the format that sha256sum can verify."""
     lines = (f"{digest(files[name])}  {name}\n" for name in sorted(files))
-    # `FOLDER.comment` is a comment line with the version of the output folder's format.
     return (FOLDER.comment + "".join(lines)).encode()
 
 
@@ -322,9 +310,7 @@ def plan_changes(
     )
 
 
-# Where the files go on a node, and how each would change the existing one.
-
-Read = Callable[[str], str | None]
+ReadNodeFile = Callable[[str], str | None]
 """Reads a file relative to the root of the node; None if it cannot be read."""
 
 _INSTALL_PATHS = {
@@ -341,7 +327,7 @@ _UNIT_FOLDERS = ("etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/sy
 """systemd's folders for units, in order of precedence."""
 
 
-def install_path(name: str, read: Read) -> str | None:
+def install_path(name: str, read: ReadNodeFile) -> str | None:
     """Returns the path of a generated file on the node; None if the file is not installed as a file."""
     if name in _TOOL_BY_RULES_FILE:
         return _boot_file(_TOOL_BY_RULES_FILE[name], read)
@@ -349,7 +335,7 @@ def install_path(name: str, read: Read) -> str | None:
     return next((path for path in paths if read(path) is not None), paths[-1]) if paths else None
 
 
-def _boot_file(tool: str, read: Read) -> str:
+def _boot_file(tool: str, read: ReadNodeFile) -> str:
     """Returns the rules file that a service of the node loads at boot; without such a service, any existing
     rules file, or else the first known one. The path has no leading slash."""
     boot_files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
@@ -360,7 +346,7 @@ def _boot_file(tool: str, read: Read) -> str:
     return next(existing, boot_files[0].path[1:])
 
 
-def _loader_texts(file: BootFile, read: Read) -> Iterator[str]:
+def _loader_texts(file: BootFile, read: ReadNodeFile) -> Iterator[str]:
     """Yields the text of the unit that loads a rules file, and the text of the plugin that the unit
     starts."""
     texts = (read(f"{folder}/{file.unit}.service") for folder in _UNIT_FOLDERS)
@@ -414,9 +400,6 @@ def _is_loopback(address: str) -> bool:
     return address.startswith("127.") or address == "::1"
 
 
-# config_version of a corosync.conf that replaces an earlier one: a node whose file has a lower version than
-# that of the other nodes stops.
-
 _CONFIG_VERSION = re.compile(rb"^([ \t]*config_version:[ \t]*)(\d+)", re.MULTILINE)
 """Matches the key with its spacing (group 1) and the number (group 2)."""
 
@@ -438,9 +421,6 @@ def _significant_lines(conf: bytes) -> list[bytes]:
     return [line for line in lines if not line.lstrip().startswith(b"#")]
 
 
-# The README: the setup steps in order, each followed by a check.
-
-Lines = Iterator[str]
 NATIVE_TOOLS = Shell.NONE
 """Builds commands that use neither crmsh nor pcs, but Pacemaker's own tools. Every node has those tools,
 while it may have only one of crmsh and pcs."""
@@ -452,13 +432,13 @@ _WAIT_UNTIL_IDLE = "crm_resource --wait"
 
 def readme(
     cluster: Description,
-    chosen: Sequence[Choice],
+    deliberate_choices: Sequence[Choice],
     allowed: Sequence[Reported] = (),
-    known: Sequence[str] = (),
+    expected_codes: Sequence[str] = (),
 ) -> str:
-    """Returns the README. `allowed` has the findings permitted by --allow, and `known` the codes that
-    `diagnose` will report on the healthy cluster."""
-    steps: list[Lines] = [
+    """Returns the README. `allowed` has the findings permitted by --allow, and `expected_codes` the codes
+    that `diagnose` will report on the healthy cluster."""
+    steps: list[Iterator[str]] = [
         *([_authkey_step()] if cluster.encrypted else []),
         _copy_step(cluster),
         _check_step(cluster),
@@ -466,18 +446,18 @@ def readme(
         _install_step(cluster),
         *([_quorum_device_step(cluster, cluster.device.host)] if cluster.device else []),
         _resources_step(cluster),
-        _test_step(cluster, known),
+        _test_step(cluster, expected_codes),
     ]
     lines = [f"# Cluster {cluster.name}: {', '.join(node.name for node in cluster.nodes)}", ""]
     lines += [*_preface(cluster), *_preparations(cluster)]
     for number, step in enumerate(steps, 1):
         first_line, *other_lines = step
         lines += [f"{number}. {first_line}", *(f"   {line}".rstrip() for line in other_lines), ""]
-    lines += [*_choices_section(chosen, allowed), *_LATER_CHANGES]
+    lines += [*_choices_section(deliberate_choices, allowed), *_LATER_CHANGES]
     return re.sub(r"\n{3,}", "\n\n", "\n".join([*lines, ""]))
 
 
-def _preface(cluster: Description) -> Lines:
+def _preface(cluster: Description) -> Iterator[str]:
     if cluster.corosync_2:
         yield "These files are for corosync 2.4, as in SLES 15. They don't work with corosync 3."
         yield ""
@@ -492,7 +472,7 @@ def _preface(cluster: Description) -> Lines:
     yield ""
 
 
-def _preparations(cluster: Description) -> Lines:
+def _preparations(cluster: Description) -> Iterator[str]:
     items = [
         *(cluster.workload.preparations if cluster.workload else ()),
         *cloud_preparations(cluster),
@@ -536,12 +516,12 @@ def _agents(cluster: Description) -> list[str]:
     return list(dict.fromkeys(agents)) or ["none yet"]
 
 
-def _commands(place: str, *commands: str) -> Lines:
+def _commands(place: str, *commands: str) -> Iterator[str]:
     """Yields a block of commands, after a line that says where to type them."""
     yield from ("", f"{place}:", "", "```sh", *commands, "```", "")
 
 
-def _run_scripts(cluster: Description, option: str = "") -> Lines:
+def _run_scripts(cluster: Description, option: str = "") -> Iterator[str]:
     commands = (f"sh install-{node.name}.sh{option}  # on {node.name}" for node in cluster.nodes)
     return _commands("On each node, its own line", *commands)
 
@@ -556,7 +536,7 @@ def _node_folder(cluster: Description) -> str:
     return f"/root/hadoctor-{cluster.name}"
 
 
-def _authkey_step() -> Lines:
+def _authkey_step() -> Iterator[str]:
     yield "Create the key, unless this folder has it already. Anyone who has it can join the cluster."
     yield "Skip this step if the nodes already share an /etc/corosync/authkey that you want to keep."
     yield from _commands(
@@ -564,7 +544,7 @@ def _authkey_step() -> Lines:
     )
 
 
-def _copy_step(cluster: Description) -> Lines:
+def _copy_step(cluster: Description) -> Iterator[str]:
     folder = _node_folder(cluster)
     yield f"Copy this folder to {folder} on every node, for example with ssh."
     # The name of a cluster has no characters that the remote shell would interpret.
@@ -573,21 +553,21 @@ def _copy_step(cluster: Description) -> Lines:
     yield from _commands(_HERE, *(sh("tar -cf - . | ssh {} {}", login, unpack) for login in logins))
 
 
-def _check_step(cluster: Description) -> Lines:
+def _check_step(cluster: Description) -> Iterator[str]:
     yield "Check the copies and the nodes. This changes nothing. Stay in that folder for the other steps."
     enter = sh("cd {}", _node_folder(cluster))
     yield from _commands(_EVERY_NODE, enter, "sha256sum --check --quiet SHA256SUMS")
     yield from _run_scripts(cluster, " --check")
 
 
-def _stop_step() -> Lines:
+def _stop_step() -> Iterator[str]:
     yield "Stop any cluster that runs on the nodes. Debian and Ubuntu start a sample cluster when they"
     yield "install corosync. If yours has resources that must keep running, first run"
     yield f"`{NATIVE_TOOLS.set_property(MAINTENANCE, 'true')}`."
     yield from _commands(_EVERY_NODE, "systemctl stop pacemaker corosync")
 
 
-def _install_step(cluster: Description) -> Lines:
+def _install_step(cluster: Description) -> Iterator[str]:
     yield "Install the files and start the cluster. The script asks before each change, keeps a copy of"
     yield "what it replaces, and can be run again."
     if cluster.firewall != NONE:
@@ -602,7 +582,8 @@ def _install_step(cluster: Description) -> Lines:
             yield "To manage the cluster with pcs, set host.pcsd = true: it needs tcp/2224 between the nodes."
     yield from _run_scripts(cluster)
     yield "Wait until all nodes are online, which takes about half a minute."
-    links = f"{cluster.links} {'ring' if cluster.corosync_2 else 'link'}{'s' * (cluster.links > 1)}"
+    noun = "ring" if cluster.corosync_2 else "link"
+    links = f"{cluster.links} {noun}s" if cluster.links > 1 else f"{cluster.links} {noun}"
     yield from _commands(
         f"On {cluster.nodes[0].name}",
         _wait_for_nodes(len(cluster.nodes)),
@@ -617,7 +598,7 @@ def _install_step(cluster: Description) -> Lines:
         yield from _commands(_EVERY_NODE, sh("rm -f {}", f"{_node_folder(cluster)}/authkey"))
 
 
-def _quorum_device_step(cluster: Description, host: str) -> Lines:
+def _quorum_device_step(cluster: Description, host: str) -> Iterator[str]:
     yield f"For the quorum device, run corosync-qnetd on {host} and open tcp/5403 there. Then create the"
     yield "certificates, which connects to all hosts as root, by ssh. The scripts start corosync-qdevice."
     names = [node.name for node in cluster.nodes]
@@ -627,7 +608,7 @@ def _quorum_device_step(cluster: Description, host: str) -> Lines:
     yield from _commands(_EVERY_NODE, "corosync-qdevice-tool -s  # State: Connected")
 
 
-def _stop_services(cluster: Description) -> Lines:
+def _stop_services(cluster: Description) -> Iterator[str]:
     """Yields the commands that stop the services outside the cluster."""
     for service in cluster.services:
         if service.unit:
@@ -638,7 +619,7 @@ def _stop_services(cluster: Description) -> Lines:
             yield from (sh(disable, unit, unit) for unit in entry.units)
 
 
-def _resources_step(cluster: Description) -> Lines:
+def _resources_step(cluster: Description) -> Iterator[str]:
     if stops := dict.fromkeys(_stop_services(cluster)):
         yield "Stop the services, as the cluster will start them."
         yield from _commands(_EVERY_NODE, *stops)
@@ -657,7 +638,7 @@ def _resources_step(cluster: Description) -> Lines:
         yield f"`{show}` prints a line on the node that has {floating.name}."
 
 
-def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
+def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[str]:
     exceptions = f" but {', '.join(expected_codes)}" if expected_codes else ""
     yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
     first, last = cluster.nodes[0].name, cluster.nodes[-1].name
@@ -688,18 +669,20 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
         yield "Check: the right machine reboots, and comes back online. Repeat this for each node."
 
 
-def _choices_section(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:
-    if not chosen and not allowed:
+def _choices_section(
+    deliberate_choices: Sequence[Choice], allowed: Sequence[Reported]
+) -> Iterator[str]:
+    if not deliberate_choices and not allowed:
         return
     yield "## Deliberate choices and their consequences"
     yield ""
-    for choice in chosen:
+    for choice in deliberate_choices:
         yield f"* {choice.words}: {choice.meaning} ({', '.join(sorted(choice.codes))})."
     for reported in allowed:
         why = f": {reported.finding.why}" if reported.finding.why else ""
         yield f"* --allow {reported.code}: {reported.finding.message}{why}."
     yield ""
-    if any("FEN001" in choice.codes for choice in chosen):
+    if any("FEN001" in choice.codes for choice in deliberate_choices):
         yield "Without fencing, a lost node may still write. Get a fence device and add it to cluster.toml"
         yield "before the cluster has data that matters."
         yield ""

@@ -1,5 +1,4 @@
-"""Writes the files of a node: corosync.conf, the hosts file, the time service, firewall rules, and
-Pacemaker's configuration as crm text and as pcs commands."""
+"""Writes /etc/hosts and chrony.conf, as far as the cluster needs them."""
 
 from __future__ import annotations
 
@@ -39,16 +38,12 @@ from hadoctor.model.pcs.write import configuration_steps
 from hadoctor.model.pcs.write.step import PcsCall, Step, Unwritable, copy_element
 from hadoctor.source import Source
 
-# corosync.conf, which is the same on all nodes.
-
-Lines = Iterator[str]
-
 
 def corosync_conf(cluster: Description) -> str:
     return "\n".join([*_totem(cluster), *_nodelist(cluster), *_quorum(cluster), *_LOGGING, ""])
 
 
-def _totem(cluster: Description) -> Lines:
+def _totem(cluster: Description) -> Iterator[str]:
     yield "# The same on all nodes. After a change, increase config_version and copy it to all nodes."
     yield "totem {"
     yield "    version: 2"
@@ -72,7 +67,7 @@ def _totem(cluster: Description) -> Lines:
     yield ""
 
 
-def _rings(cluster: Description) -> Lines:
+def _rings(cluster: Description) -> Iterator[str]:
     """Yields the ring settings for corosync 2. It takes each ring's network from the nodelist, and its
     multicast address from the cluster name."""
     if cluster.nodes[0].addresses[0].family == 6:
@@ -87,7 +82,7 @@ def _rings(cluster: Description) -> Lines:
         yield "    }"
 
 
-def _nodelist(cluster: Description) -> Lines:
+def _nodelist(cluster: Description) -> Iterator[str]:
     yield "nodelist {"
     for node in cluster.nodes:
         yield from _node(node)
@@ -95,7 +90,7 @@ def _nodelist(cluster: Description) -> Lines:
     yield ""
 
 
-def _node(node: NodeSpec) -> Lines:
+def _node(node: NodeSpec) -> Iterator[str]:
     yield "    node {"
     yield f"        name: {node.name}"
     yield f"        nodeid: {node.id}"
@@ -104,7 +99,7 @@ def _node(node: NodeSpec) -> Lines:
     yield "    }"
 
 
-def _quorum(cluster: Description) -> Lines:
+def _quorum(cluster: Description) -> Iterator[str]:
     yield "quorum {"
     yield "    provider: corosync_votequorum"
     count = len(cluster.nodes)
@@ -142,9 +137,6 @@ _LOGGING = (
 )
 
 
-# /etc/hosts and the time service, as far as the cluster needs them.
-
-
 def hosts_file(cluster: Description) -> str:
     """Returns a hosts file with each node's address on link 0."""
     lines = [f"{node.addresses[0]}\t{node.name}" for node in cluster.nodes]
@@ -165,9 +157,6 @@ def chrony_conf(cluster: Description) -> str:
         ]
     )
 
-
-# Firewall rules that accept the cluster's packets only from its nodes and survive a reboot. They
-# look like those that a repair adds. All nodes get the same file.
 
 RULE_TAG = "hadoctor:cluster"
 """The comment that marks the generated rules."""
@@ -208,14 +197,16 @@ def incoming_traffic(corosync: Corosync, *, pcsd: bool = False) -> tuple[PeerFlo
 
 def replication_traffic(cluster: Description) -> Iterator[PeerFlow]:
     """Yields the connections of the workload between the nodes, on every link."""
-    for low, high in cluster.workload.ports if cluster.workload else ():
+    if not cluster.workload:
+        return
+    for low, high in cluster.workload.ports:
         for node in cluster.nodes:
             yield from (
                 PeerFlow(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses
             )
 
 
-def _join_lines(lines: Lines) -> str:
+def _join_lines(lines: Iterator[str]) -> str:
     return "\n".join([*lines, ""])
 
 
@@ -239,7 +230,7 @@ def _public_ports(cluster: Description) -> Iterator[tuple[str, str]]:
         yield protocol, port
 
 
-def _nftables(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
+def _nftables(cluster: Description, flows: tuple[PeerFlow, ...]) -> Iterator[str]:
     yield "#!/usr/sbin/nft -f"
     yield f"# {RULE_TAG}: all rules of the host. Loading this file removes every other rule."
     yield "flush ruleset"
@@ -262,7 +253,7 @@ def _nftables(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     yield "}"
 
 
-def _iptables(cluster: Description, flows: tuple[PeerFlow, ...], family: int) -> Lines:
+def _iptables(cluster: Description, flows: tuple[PeerFlow, ...], family: int) -> Iterator[str]:
     """Yields the rules for one IP version, in the format of iptables-save."""
     icmp = "icmp" if family == 4 else "ipv6-icmp"
     yield f"# {RULE_TAG}: all rules of the host."
@@ -294,7 +285,7 @@ _SCRIPT_HEADER = (
 )
 
 
-def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
+def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Iterator[str]:
     yield from _SCRIPT_HEADER
     yield "added=$(ufw show added)"
     yield 'rule() { # the rule as "ufw show added" prints it; arguments of ufw'
@@ -319,7 +310,7 @@ def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     yield "ufw --force enable"
 
 
-def _firewalld(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
+def _firewalld(cluster: Description, flows: tuple[PeerFlow, ...]) -> Iterator[str]:
     yield from _SCRIPT_HEADER
     yield "# Ports for everybody are opened in the default zone, ports for the nodes in the zone where their"
     yield "# packets arrive."
@@ -344,8 +335,6 @@ def _firewalld(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
             words = shlex.quote(f"rich-rule={accept.rule[0]}")
             yield f'rule {words}{scope} --zone="$zone"'
 
-
-# Pacemaker's configuration, for `crm configure load`.
 
 _LINE_CONTINUATION = " \\\n    "
 
@@ -415,8 +404,6 @@ def _quote_crm_value(value: str) -> str:
     return value if value.replace(".", "").replace("-", "").isalnum() else f'"{value}"'
 
 
-# A resource as XML inside crm text, which the crm shell passes on with every character unchanged.
-
 Pairs = list[tuple[str, str]]
 _PLAIN_CHARACTERS = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,")
 
@@ -462,8 +449,6 @@ def _quote_xml_value(value: str) -> str:
     return f'"{"".join(escaped)}"'
 
 
-# The same configuration as the crm script, as pcs commands.
-
 _ATOMIC_UPDATE = (
     "# The cluster gets all changes at once, so that no resource starts before its constraints exist.",
     "if [ $# -eq 0 ]; then",
@@ -508,8 +493,7 @@ def commands(cluster: Description) -> list[Step]:
 
 
 def _shell_line(step: Step) -> str:
-    # `Unwritable` is a part of a configuration that no command can create. A generated configuration has
-    # no such part.
+    # Every part of a generated configuration has a command that creates it.
     assert not isinstance(step, Unwritable), "only attributes of nodes get lost"
     # The script's arguments are empty or `-f FILE`. pcs takes them as they are; cibadmin gets FILE, which
     # is `$2`, in the variable CIB_file.

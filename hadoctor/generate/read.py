@@ -73,58 +73,56 @@ def read(text: str) -> Description:
         raise DescriptionError(
             [DescriptionProblem(error.line, error.column, error.problem)]
         ) from error
-    # `values` validates what is read and collects the errors. Its methods take the TOML path of a value;
-    # `keys` reports unknown keys, `word` reads one of several words, and `switch` reads a boolean.
-    values = Values(TomlPositions(text))
-    description = _read_description(values, data)
-    if values.problems:
-        raise DescriptionError(values.problems)
+    validator = Values(TomlPositions(text))
+    description = _read_description(validator, data)
+    if validator.problems:
+        raise DescriptionError(validator.problems)
     return description
 
 
-def _read_description(values: Values, data: dict[str, Any]) -> Description:
+def _read_description(validator: Values, data: dict[str, Any]) -> Description:
     """Builds the description from TOML data. Invalid values are replaced by defaults, which are never used
     because an error is recorded too."""
-    values.keys(
+    validator.keys(
         data,
         (),
         ("cluster", "nodes", "quorum", "addresses", "fencing", "host", "versions", *WORKLOADS),
     )
-    host = values.table(data.get("host", {}), ("host",))
-    values.keys(
+    host = validator.table(data.get("host", {}), ("host",))
+    validator.keys(
         host, ("host",), ("firewall", "open", "pcsd", "time", "time_servers", "distribution")
     )
-    distribution, targets = read_system(values, host, data.get("versions", {}))
-    table = values.table(data.get("cluster", {}), ("cluster",))
-    name, transport, encrypted = _read_cluster(values, table, targets.corosync)
-    version = values.number(table, ("cluster", "config_version"), 1, MAX_CONFIG_VERSION, 1)
-    nodes = read_nodes(values, data.get("nodes", []), transport)
-    fencing = read_fencing(values, data.get("fencing"), nodes)
-    platform = _read_platform(values, data, fencing)
-    address_reader = AddressReader(values, nodes, platform)
+    distribution, targets = read_system(validator, host, data.get("versions", {}))
+    table = validator.table(data.get("cluster", {}), ("cluster",))
+    name, transport, encrypted = _read_cluster(validator, table, targets.corosync)
+    version = validator.number(table, ("cluster", "config_version"), 1, MAX_CONFIG_VERSION, 1)
+    nodes = read_nodes(validator, data.get("nodes", []), transport)
+    fencing = read_fencing(validator, data.get("fencing"), nodes)
+    platform = _read_platform(validator, data, fencing)
+    address_reader = AddressReader(validator, nodes, platform)
     cluster = Description(
         name=name,
         nodes=nodes,
         transport=transport.name,
         encrypted=encrypted,
-        device=_read_quorum_device(values, data.get("quorum", {}), nodes),
-        addresses=read_addresses(values, data.get("addresses", []), nodes, address_reader),
+        device=_read_quorum_device(validator, data.get("quorum", {}), nodes),
+        addresses=read_addresses(validator, data.get("addresses", []), nodes, address_reader),
         fencing=fencing,
-        firewall=values.word(host, ("host", "firewall"), FIREWALLS, NONE),
-        open=values.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
-        pcsd=values.switch(host, ("host", "pcsd"), default=False),
-        time=values.word(host, ("host", "time"), TIME_SERVICES, "chrony"),
-        time_servers=values.texts(host, ("host", "time_servers"), HOST, ()),
+        firewall=validator.word(host, ("host", "firewall"), FIREWALLS, NONE),
+        open=validator.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
+        pcsd=validator.switch(host, ("host", "pcsd"), default=False),
+        time=validator.word(host, ("host", "time"), TIME_SERVICES, "chrony"),
+        time_servers=validator.texts(host, ("host", "time_servers"), HOST, ()),
         targets=targets,
         config_version=version or 1,
         platform=platform,
         distribution=distribution,
     )
-    cluster = cluster._replace(workload=read_workload(values, data, cluster, address_reader))
-    if not values.problems:
-        _check_rings(values, cluster)
-        _check_instance_ids(values, cluster)
-        _check_unique_ids(values, cluster)
+    cluster = cluster._replace(workload=read_workload(validator, data, cluster, address_reader))
+    if not validator.problems:
+        _check_rings(validator, cluster)
+        _check_instance_ids(validator, cluster)
+        _check_unique_ids(validator, cluster)
     # The firewall must let the health probes of a cloud's load balancer in.
     probes = (
         f"tcp/{floating.probe_port}" for floating in cluster.all_addresses if floating.probe_port
@@ -134,7 +132,7 @@ def _read_description(values: Values, data: dict[str, Any]) -> Description:
     )
 
 
-def _read_platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
+def _read_platform(validator: Values, data: dict[str, Any], fencing: Fencing) -> str:
     """Returns the cloud platform.
 
     Only with a workload does it default to the platform of the fence agent. Other descriptions may have
@@ -143,28 +141,28 @@ def _read_platform(values: Values, data: dict[str, Any], fencing: Fencing) -> st
     path = ("cluster", "platform")
     fencing_platform = platform_of(fencing)
     default = fencing_platform if WORKLOADS.keys() & data.keys() else NONE
-    table = values.table(data.get("cluster", {}), ("cluster",))
-    platform = values.word(table, path, (*PLATFORMS, NONE), default)
+    table = validator.table(data.get("cluster", {}), ("cluster",))
+    platform = validator.word(table, path, (*PLATFORMS, NONE), default)
     if NONE not in (platform, fencing_platform) and platform != fencing_platform:
-        values.report_value(
+        validator.report_value(
             path, f"{fencing.agent} fences on {fencing_platform}, not on {platform}"
         )
     return platform
 
 
-def _check_rings(values: Values, cluster: Description) -> None:
+def _check_rings(validator: Values, cluster: Description) -> None:
     if cluster.corosync_2 and len({address.family for address in cluster.nodes[0].addresses}) > 1:
-        values.report_value(
+        validator.report_value(
             ("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings"
         )
     # Either the platform or the fence agent shows that the cluster is in a cloud.
     if cluster.transport == "udp" and {cluster.platform, platform_of(cluster.fencing)} != {NONE}:
-        values.report_value(
+        validator.report_value(
             ("cluster", "transport"), "udp needs multicast, which clouds lack; use udpu"
         )
 
 
-def _check_instance_ids(values: Values, cluster: Description) -> None:
+def _check_instance_ids(validator: Values, cluster: Description) -> None:
     """Checks that each node has an instance id for fencing on AWS, which does not know the node names."""
     if cluster.platform != "aws" or platform_of(cluster.fencing) != "aws":
         return
@@ -172,13 +170,13 @@ def _check_instance_ids(values: Values, cluster: Description) -> None:
         # Only the node's own parameters count, as each node has another id. `port` is the old name of
         # `plug`.
         if not {"plug", "port"} & dict(dict(cluster.fencing.nodes).get(node.name, ())).keys():
-            values.report_key(
+            validator.report_key(
                 ("fencing", "nodes", node.name),
                 f"{cluster.fencing.agent} needs 'plug' for '{node.name}': its instance id",
             )
 
 
-def _check_unique_ids(values: Values, cluster: Description) -> None:
+def _check_unique_ids(validator: Values, cluster: Description) -> None:
     """Checks that the names in the description differ from the generated ids."""
     # `op-options` is the id of the operation defaults, which only a workload has.
     ids = Counter(["op-options"] if cluster.workload else [])
@@ -194,66 +192,63 @@ def _check_unique_ids(values: Values, cluster: Description) -> None:
         names += [(("addresses", number), name) for name in resource_names]
     for path, name in names:
         if ids[name] > 1:
-            values.report_key(path, f"the name '{name}' is needed for a generated resource")
+            validator.report_key(path, f"the name '{name}' is needed for a generated resource")
 
 
 def _read_cluster(
-    values: Values, table: dict[str, Any], corosync: Target
+    validator: Values, table: dict[str, Any], corosync: Target
 ) -> tuple[str, Transport, bool]:
     """Returns the cluster's name, its transport, and whether it is encrypted."""
-    values.keys(
+    validator.keys(
         table, ("cluster",), ("name", "transport", "encryption", "config_version", "platform")
     )
     if "name" not in table:
-        values.report_key(("cluster",), "the cluster needs a name")
-    name = values.text(table, ("cluster", "name"), ID, "cluster")
+        validator.report_key(("cluster",), "the cluster needs a name")
+    name = validator.text(table, ("cluster", "name"), ID, "cluster")
     if len(name) > MAX_CLUSTER_NAME_LENGTH:
-        values.report_value(
+        validator.report_value(
             ("cluster", "name"), f"'{name}' is longer than {MAX_CLUSTER_NAME_LENGTH} characters"
         )
-    transport = _read_transport(values, table, corosync)
+    transport = _read_transport(validator, table, corosync)
     path = ("cluster", "encryption")
-    encryption = values.switch(table, path, default=transport.encrypts)
+    encryption = validator.switch(table, path, default=transport.encrypts)
     if encryption and not transport.encrypts:
-        values.report_value(path, f"{transport.name} cannot encrypt; knet can")
+        validator.report_value(path, f"{transport.name} cannot encrypt; knet can")
     return name, transport, encryption
 
 
-def _read_transport(values: Values, table: dict[str, Any], corosync: Target) -> Transport:
+def _read_transport(validator: Values, table: dict[str, Any], corosync: Target) -> Transport:
     path, usable = ("cluster", "transport"), transports(corosync)
     default = next(iter(usable))
-    name = values.word(table, path, TRANSPORTS, default)
+    name = validator.word(table, path, TRANSPORTS, default)
     if name not in usable:
-        values.report_value(
+        validator.report_value(
             path, f"for corosync {corosync.name}, use {' or '.join(usable)}, not {name}"
         )
     return usable.get(name, usable[default])
 
 
 def _read_quorum_device(
-    values: Values, value: object, nodes: Sequence[NodeSpec]
+    validator: Values, value: object, nodes: Sequence[NodeSpec]
 ) -> QuorumDeviceSpec | None:
-    table = values.table(value, ("quorum",))
-    values.keys(table, ("quorum",), ("device", "algorithm"))
+    table = validator.table(value, ("quorum",))
+    validator.keys(table, ("quorum",), ("device", "algorithm"))
     algorithm = "ffsplit" if len(nodes) % 2 == 0 else "lms"
-    algorithm = values.word(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
+    algorithm = validator.word(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
     if "device" not in table:
         if "algorithm" in table:
-            values.report_key(("quorum", "algorithm"), "an algorithm without a device")
+            validator.report_key(("quorum", "algorithm"), "an algorithm without a device")
         return None
     # Validates the host as a list of one item: unlike `text`, `texts` also rejects an empty string.
-    (host,) = values.texts({"device": [table["device"]]}, ("quorum", "device"), HOST, ("",))
+    (host,) = validator.texts({"device": [table["device"]]}, ("quorum", "device"), HOST, ("",))
     if host in {node.name for node in nodes} | {
         str(address) for node in nodes for address in node.addresses
     }:
-        values.report_value(
+        validator.report_value(
             ("quorum", "device"),
             f"'{host}' is a node: a quorum device must be outside of the cluster",
         )
     return QuorumDeviceSpec(host, algorithm)
-
-
-# Reads the distribution and the program versions that the files are written for.
 
 
 class DistributionSeries(NamedTuple):
@@ -278,33 +273,33 @@ RELEASES = {
 }
 
 
-def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple[str, Targets]:
+def read_system(validator: Values, host: dict[str, Any], versions: object) -> tuple[str, Targets]:
     """Returns the family of the distribution, which may be empty, and the target releases."""
     name = ""
     if "distribution" in host:
-        name = values.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
+        name = validator.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
     # A family without a release (such as debian), or no distribution at all, allows every release series.
     release = RELEASES.get(name, DistributionSeries(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
-        values.report_value(
+        validator.report_value(
             ("host", "firewall"),
             f"{release.title} has no service that loads {firewall} rules at boot; use firewalld",
         )
-    return release.distribution, _read_targets(values, versions, release)
+    return release.distribution, _read_targets(validator, versions, release)
 
 
-def _read_targets(values: Values, value: object, release: DistributionSeries) -> Targets:
+def _read_targets(validator: Values, value: object, release: DistributionSeries) -> Targets:
     targets = DEFAULTS
-    table = values.table(value, ("versions",))
-    values.keys(table, ("versions",), tuple(PROGRAMS))
+    table = validator.table(value, ("versions",))
+    validator.keys(table, ("versions",), tuple(PROGRAMS))
     for program, known_series in PROGRAMS.items():
         path, shipped = ("versions", program), release.series.get(program, ())
         if program not in table and not shipped:
             continue
         default = shipped[0] if shipped else getattr(DEFAULTS, program).name
-        series = values.word(table, path, tuple(known_series), default)
+        series = validator.word(table, path, tuple(known_series), default)
         if shipped and series not in shipped:
-            values.report_value(
+            validator.report_value(
                 path, f"{release.title} has {program} {' or '.join(shipped)}, not {series}"
             )
             series = default
@@ -313,8 +308,6 @@ def _read_targets(values: Values, value: object, release: DistributionSeries) ->
     # that later ones introduced. So the files are written for the first release of the series.
     return targets._replace(pacemaker=targets.pacemaker.first)
 
-
-# Finds the workload of a description, and calls its reader.
 
 WORKLOADS = {
     "hana": hana,
@@ -326,19 +319,19 @@ WORKLOADS = {
 
 
 def read_workload(
-    values: Values, data: dict[str, Any], cluster: Description, address_reader: AddressReader
+    validator: Values, data: dict[str, Any], cluster: Description, address_reader: AddressReader
 ) -> Workload | None:
     names = [name for name in data if name in WORKLOADS]
     if not names:
         return None
     name, *others = names
     for other_name in others:
-        values.report_key(
+        validator.report_key(
             (other_name,),
             f"[{name}] and [{other_name}] need different defaults: describe a cluster for each",
         )
-    table = values.table(data[name], (name,))
+    table = validator.table(data[name], (name,))
     if table is not data[name]:
         # `Values.table` has reported that the value is not a table, and returned an empty one instead.
         return None
-    return WORKLOADS[name](WorkloadTable(values, table, (name,), address_reader), cluster)
+    return WORKLOADS[name](WorkloadTable(validator, table, (name,), address_reader), cluster)

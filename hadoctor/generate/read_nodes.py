@@ -1,7 +1,4 @@
-"""Reads the nodes, floating IPs and fencing from the description of a new cluster (cluster.toml).
-
-Errors are not raised but collected in `values`, each at a TOML path. A `Form` is a test for a text, together
-with the phrase that tells the user what is valid."""
+"""Reads the nodes of a description, and checks each one and their consistency."""
 
 from __future__ import annotations
 
@@ -23,8 +20,6 @@ from hadoctor.model.addresses import BITS
 from hadoctor.model.distributions import PLATFORMS
 from hadoctor.model.pacemaker.agents import agent
 
-# Reads the nodes of a description, and checks each one and their consistency.
-
 NODE_NAME = Form(
     re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?").fullmatch,
     "a host name of letters, digits, '-' and '.'",
@@ -37,49 +32,53 @@ MAX_NODES = 32
 MAX_NODE_ID = 2**31 - 1
 
 
-def read_nodes(values: Values, value: object, transport: Transport) -> tuple[NodeSpec, ...]:
-    tables = values.tables(value, ("nodes",))
+def read_nodes(validator: Values, value: object, transport: Transport) -> tuple[NodeSpec, ...]:
+    tables = validator.tables(value, ("nodes",))
     if not 2 <= len(tables) <= MAX_NODES:
-        values.report_key(("nodes",), f"a cluster has 2 to {MAX_NODES} nodes, not {len(tables)}")
+        validator.report_key(("nodes",), f"a cluster has 2 to {MAX_NODES} nodes, not {len(tables)}")
     nodes: list[NodeSpec] = []
     for number, table in enumerate(tables):
         path: Path = ("nodes", number)
-        values.keys(table, path, ("name", "id", "addresses"))
+        validator.keys(table, path, ("name", "id", "addresses"))
         default = f"node{number + 1}"
         if "name" not in table:
-            values.report_key(path, "the node needs a name")
-        name = values.text(table, (*path, "name"), NODE_NAME, default)
+            validator.report_key(path, "the node needs a name")
+        name = validator.text(table, (*path, "name"), NODE_NAME, default)
         if name.lower() in ("localhost", "localhost.localdomain") or isinstance(
             parse(name), Literal
         ):
-            values.report_value((*path, "name"), f"'{name}' is not the name of a single host")
-        node_id = values.number(table, (*path, "id"), 1, MAX_NODE_ID, number + 1)
-        listed = table.get("addresses", [])
-        at = (*path, "addresses")
-        if not isinstance(listed, list) or not listed:
-            (values.report_value if listed else values.report_key)(
-                at, f"node '{name}' needs a list of addresses, one per link"
+            validator.report_value((*path, "name"), f"'{name}' is not the name of a single host")
+        node_id = validator.number(table, (*path, "id"), 1, MAX_NODE_ID, number + 1)
+        address_texts = table.get("addresses", [])
+        addresses_path = (*path, "addresses")
+        if not isinstance(address_texts, list) or not address_texts:
+            (validator.report_value if address_texts else validator.report_key)(
+                addresses_path, f"node '{name}' needs a list of addresses, one per link"
             )
-            listed = []
-        literals = [values.address(text, (*at, link)) for link, text in enumerate(listed)]
+            address_texts = []
+        literals = [
+            validator.address(text, (*addresses_path, link))
+            for link, text in enumerate(address_texts)
+        ]
         max_links = transport.links
         if len(literals) > max_links:
-            limit_text = f"{transport.name} has at most {max_links} link{'s' * (max_links > 1)}"
-            values.report_value(
-                at, f"{limit_text}, but node '{name}' has {len(literals)} addresses"
+            noun = "links" if max_links > 1 else "link"
+            limit_text = f"{transport.name} has at most {max_links} {noun}"
+            validator.report_value(
+                addresses_path, f"{limit_text}, but node '{name}' has {len(literals)} addresses"
             )
         valid = tuple(literal for literal in literals if literal is not None)
         # The position of an address is its link number. Leaving out an invalid one would move the next ones
         # to the wrong links and cause false errors, so the node then gets no addresses at all.
         nodes.append(
-            NodeSpec(name, node_id or number + 1, valid if len(valid) == len(listed) else ())
+            NodeSpec(name, node_id or number + 1, valid if len(valid) == len(address_texts) else ())
         )
-    _check_unique(values, nodes)
-    _check_links_match(values, nodes)
+    _check_unique(validator, nodes)
+    _check_links_match(validator, nodes)
     return tuple(nodes)
 
 
-def _check_unique(values: Values, nodes: Sequence[NodeSpec]) -> None:
+def _check_unique(validator: Values, nodes: Sequence[NodeSpec]) -> None:
     """Checks that names, ids and addresses are unique."""
     names: set[str] = set()
     ids: set[int] = set()
@@ -87,21 +86,21 @@ def _check_unique(values: Values, nodes: Sequence[NodeSpec]) -> None:
     for number, node in enumerate(nodes):
         path: Path = ("nodes", number)
         if node.name.lower() in names:
-            values.report_value((*path, "name"), f"there are two nodes '{node.name}'")
+            validator.report_value((*path, "name"), f"there are two nodes '{node.name}'")
         if node.id in ids:
-            values.report_value((*path, "id"), f"there are two nodes with id {node.id}")
+            validator.report_value((*path, "id"), f"there are two nodes with id {node.id}")
         names.add(node.name.lower())
         ids.add(node.id)
         for link, literal in enumerate(node.addresses):
             if literal in addresses:
                 owner = addresses[literal]
-                values.report_value(
+                validator.report_value(
                     (*path, "addresses", link), f"{literal} is already an address of '{owner}'"
                 )
             addresses[literal] = node.name
 
 
-def _check_links_match(values: Values, nodes: Sequence[NodeSpec]) -> None:
+def _check_links_match(validator: Values, nodes: Sequence[NodeSpec]) -> None:
     """Checks that all nodes have the same number of links, and one address family per link."""
     first = next((node for node in nodes if node.addresses), None)
     for number, node in enumerate(nodes):
@@ -110,7 +109,7 @@ def _check_links_match(values: Values, nodes: Sequence[NodeSpec]) -> None:
         at: Path = ("nodes", number, "addresses")
         link_count, expected_count = len(node.addresses), len(first.addresses)
         if link_count != expected_count:
-            values.report_value(
+            validator.report_value(
                 at,
                 f"the number of links differs: {expected_count} of '{first.name}',"
                 f" {link_count} of '{node.name}'",
@@ -119,13 +118,11 @@ def _check_links_match(values: Values, nodes: Sequence[NodeSpec]) -> None:
             zip(node.addresses, first.addresses, strict=False)
         ):
             if address.family != reference.family:
-                values.report_value(
+                validator.report_value(
                     (*at, link),
                     f"link {link} has an IPv{address.family} and an IPv{reference.family} address",
                 )
 
-
-# Reads the floating IPs of a description, with the services that move with them.
 
 ID = Form(
     re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}").fullmatch,
@@ -156,8 +153,8 @@ _PLATFORM_KEYS = {
 class AddressReader:
     """Reads the ADDRESS_KEYS of tables. No address or probe port may occur twice."""
 
-    def __init__(self, values: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
-        self._values = values
+    def __init__(self, validator: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
+        self._validator = validator
         self._platform = platform
         # The addresses in use, each with a phrase for the error about a duplicate, as in "10.0.0.1 is the
         # address of 'node1'".
@@ -169,67 +166,71 @@ class AddressReader:
 
     def read(self, table: dict[str, Any], path: Path, name: str) -> FloatingIp | None:
         """Returns the floating IP that a table describes; None if its `ip` is missing or invalid."""
-        values, platform = self._values, self._platform
-        _check_platform_keys(values, table, path, platform)
+        validator, platform = self._validator, self._platform
+        _check_platform_keys(validator, table, path, platform)
         if "ip" not in table:
-            values.report_key(path, f"'{name}' needs its ip")
+            validator.report_key(path, f"'{name}' needs its ip")
             return None
-        literal = values.address(table["ip"], (*path, "ip"))
+        literal = validator.address(table["ip"], (*path, "ip"))
         if literal is None:
             return None
         if literal in self._used:
-            values.report_value((*path, "ip"), f"{literal} is {self._used[literal]}")
+            validator.report_value((*path, "ip"), f"{literal} is {self._used[literal]}")
         self._used[literal] = f"'{name}' already"
-        prefix = values.number(table, (*path, "prefix"), 1, BITS[literal.family], None)
-        port = values.number(table, (*path, "probe_port"), 1, 65535, None)
+        prefix = validator.number(table, (*path, "prefix"), 1, BITS[literal.family], None)
+        port = validator.number(table, (*path, "probe_port"), 1, 65535, None)
         if port and self._ports.setdefault(port, name) != name:
-            values.report_value(
+            validator.report_value(
                 (*path, "probe_port"), f"{port} is the probe port of '{self._ports[port]}'"
             )
         if platform != NONE and literal.family != 4:
-            values.report_value((*path, "ip"), f"only IPv4 addresses are supported on {platform}")
+            validator.report_value(
+                (*path, "ip"), f"only IPv4 addresses are supported on {platform}"
+            )
         if platform in ("aws", "gcp"):
             if prefix not in (None, 32):
-                values.report_value((*path, "prefix"), f"the prefix must be 32 on {platform}")
+                validator.report_value((*path, "prefix"), f"the prefix must be 32 on {platform}")
             prefix = 32
-        nic = values.text(table, (*path, "nic"), _NIC, "")
-        routing_tables = values.text(table, (*path, "routing_table"), _ROUTING_TABLES, "")
+        nic = validator.text(table, (*path, "nic"), _NIC, "")
+        routing_tables = validator.text(table, (*path, "routing_table"), _ROUTING_TABLES, "")
         return FloatingIp(name, literal, prefix, nic, probe_port=port, routing_table=routing_tables)
 
 
-def _check_platform_keys(values: Values, table: dict[str, Any], path: Path, platform: str) -> None:
+def _check_platform_keys(
+    validator: Values, table: dict[str, Any], path: Path, platform: str
+) -> None:
     needed = _PLATFORM_KEYS.get(platform, ())
     for key in needed:
         if table.get(key, "") == "":
-            values.report_key(path, f"an address on {platform} needs '{key}'")
+            validator.report_key(path, f"an address on {platform} needs '{key}'")
     for key in ("probe_port", "routing_table"):
         if key in table and key not in needed:
             names = " or ".join(f"'{name}'" for name, keys in _PLATFORM_KEYS.items() if key in keys)
-            values.report_key((*path, key), f"{key} is only for cluster.platform {names}")
+            validator.report_key((*path, key), f"{key} is only for cluster.platform {names}")
 
 
 def read_addresses(
-    values: Values, value: object, nodes: Sequence[NodeSpec], reader: AddressReader
+    validator: Values, value: object, nodes: Sequence[NodeSpec], reader: AddressReader
 ) -> tuple[FloatingIp, ...]:
     addresses: list[FloatingIp] = []
-    tables = values.tables(value, ("addresses",))
+    tables = validator.tables(value, ("addresses",))
     # If a group has several addresses, it is enough to give the services for one of them.
     groups_with_services = [
         table["group"] for table in tables if "group" in table and "services" in table
     ]
-    names = _UniqueNames(values, nodes)
+    names = _UniqueNames(validator, nodes)
     for number, table in enumerate(tables):
         path: Path = ("addresses", number)
-        values.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
-        name = values.text(table, (*path, "name"), ID, f"vip{number + 1}")
+        validator.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
+        name = validator.text(table, (*path, "name"), ID, f"vip{number + 1}")
         if "services" not in table and table.get("group") not in groups_with_services:
-            values.report_key(
+            validator.report_key(
                 path,
                 f"no service given for address '{name}': set services = [{{ agent = \"systemd:haproxy\" }}],"
                 " or services = [] (the address then stays when the service behind it fails)",
             )
-        services = _read_services(values, table.get("services", []), (*path, "services"))
-        group = values.text(table, (*path, "group"), ID, f"{name}-group")
+        services = _read_services(validator, table.get("services", []), (*path, "services"))
+        group = validator.text(table, (*path, "group"), ID, f"{name}-group")
         names.register(path, name, group, services)
         if address := reader.read(table, path, name):
             addresses.append(address._replace(services=services, group=group))
@@ -243,8 +244,8 @@ _CRM_KEYWORDS = frozenset(("params", "meta"))
 class _UniqueNames:
     """Names that must be unique: nodes, resources and groups, and the units that resources start."""
 
-    def __init__(self, values: Values, nodes: Sequence[NodeSpec]) -> None:
-        self._values = values
+    def __init__(self, validator: Values, nodes: Sequence[NodeSpec]) -> None:
+        self._validator = validator
         # The ids that the generated configuration uses itself: for the sets of properties and resource
         # defaults, for each node's fence device, and for the constraint that keeps the device off that node.
         self._used = {"cib-bootstrap-options", "rsc-options"}
@@ -259,39 +260,41 @@ class _UniqueNames:
         # Several addresses may share a group, so its name only counts the first time.
         for element_id in resource_names if group in self._groups else (*resource_names, group):
             if element_id in self._used:
-                self._values.report_key(path, f"the name '{element_id}' is used twice")
+                self._validator.report_key(path, f"the name '{element_id}' is used twice")
             if element_id in _CRM_KEYWORDS:
-                self._values.report_key(
+                self._validator.report_key(
                     path, f"'{element_id}' cannot be a name: it is a crm shell keyword"
                 )
             self._used.add(element_id)
         self._groups.add(group)
         for unit in filter(None, (service.unit for service in services)):
             if unit in self._units:
-                self._values.report_key(
+                self._validator.report_key(
                     path,
                     f"'{unit}' is started twice: addresses that share a service need the same group",
                 )
             self._units.add(unit)
 
 
-def _read_services(values: Values, value: object, path: Path) -> tuple[ServiceSpec, ...]:
+def _read_services(validator: Values, value: object, path: Path) -> tuple[ServiceSpec, ...]:
     services = []
-    for number, table in enumerate(values.tables(value, path)):
+    for number, table in enumerate(validator.tables(value, path)):
         service_path: Path = (*path, number)
-        values.keys(table, service_path, ("name", "agent", "parameters"))
+        validator.keys(table, service_path, ("name", "agent", "parameters"))
         if "agent" not in table:
-            values.report_key(service_path, "the service needs an agent, such as systemd:haproxy")
+            validator.report_key(
+                service_path, "the service needs an agent, such as systemd:haproxy"
+            )
         # The default only stands in after an error, so that reading can continue.
-        agent_name = values.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
+        agent_name = validator.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
         default = re.sub(r"[^\w.-]", "-", agent_name.rpartition(":")[2])
-        name = values.text(table, (*service_path, "name"), ID, default)
-        parameters = values.parameters(table.get("parameters", {}), (*service_path, "parameters"))
+        name = validator.text(table, (*service_path, "name"), ID, default)
+        parameters = validator.parameters(
+            table.get("parameters", {}), (*service_path, "parameters")
+        )
         services.append(ServiceSpec(name, agent_name, parameters))
     return tuple(services)
 
-
-# Reads the fencing of a description: an agent, and the parameters of each node's device.
 
 FENCE_AGENT = Form(
     re.compile(r"fence_[A-Za-z0-9_]{1,40}").fullmatch,
@@ -303,36 +306,37 @@ _PASSED_BY_PACEMAKER = frozenset(("plug", "port", "action"))
 agent."""
 
 
-def read_fencing(values: Values, value: object, nodes: Sequence[NodeSpec]) -> Fencing:
+def read_fencing(validator: Values, value: object, nodes: Sequence[NodeSpec]) -> Fencing:
     if value is None:
-        values.report_key(
+        validator.report_key(
             _FENCING_PATH,
             'no fence agent given: set [fencing] agent = "fence_…", or "none" (a hung node can then corrupt'
             " shared data)",
         )
         return Fencing(NONE)
-    earlier_problems = len(values.problems)
-    table = values.table(value, _FENCING_PATH)
-    values.keys(table, _FENCING_PATH, ("agent", "parameters", "nodes"))
+    earlier_problems = len(validator.problems)
+    table = validator.table(value, _FENCING_PATH)
+    validator.keys(table, _FENCING_PATH, ("agent", "parameters", "nodes"))
     if "agent" not in table:
-        values.report_key(
+        validator.report_key(
             _FENCING_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"'
         )
-    agent_name = values.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
-    common = values.parameters(table.get("parameters", {}), (*_FENCING_PATH, "parameters"))
-    node_tables = values.table(table.get("nodes", {}), (*_FENCING_PATH, "nodes"))
-    values.keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
+    agent_name = validator.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
+    common = validator.parameters(table.get("parameters", {}), (*_FENCING_PATH, "parameters"))
+    node_tables = validator.table(table.get("nodes", {}), (*_FENCING_PATH, "nodes"))
+    validator.keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
     by_node = tuple(
-        (name, values.parameters(node_table, (*_FENCING_PATH, "nodes", name)))
+        (name, validator.parameters(node_table, (*_FENCING_PATH, "nodes", name)))
         for name, node_table in node_tables.items()
     )
     fencing = Fencing(agent_name, common, by_node)
     if table.get("agent") == NONE and (common or by_node):
-        values.report_value((*_FENCING_PATH, "agent"), "parameters without a fence agent")
+        validator.report_value((*_FENCING_PATH, "agent"), "parameters without a fence agent")
     # An invalid parameter was reported and left out above. The check for missing parameters would report it
     # again, so it only runs if there was no error.
-    for node in nodes if len(values.problems) == earlier_problems else ():
-        _check_fence_device(values, fencing, node.name)
+    if len(validator.problems) == earlier_problems:
+        for node in nodes:
+            _check_fence_device(validator, fencing, node.name)
     return fencing
 
 
@@ -344,24 +348,26 @@ def platform_of(fencing: Fencing) -> str:
     )
 
 
-def _check_fence_device(values: Values, fencing: Fencing, name: str) -> None:
+def _check_fence_device(validator: Values, fencing: Fencing, name: str) -> None:
     keys = {key for key, _ in fencing.parameters_for(name)}
     at = (*_FENCING_PATH, "nodes", name)
     if any(key.startswith("pcmk_host") for key in keys):
-        values.report_key(at, "remove pcmk_host_…: generate sets which node a device fences")
+        validator.report_key(at, "remove pcmk_host_…: generate sets which node a device fences")
     missing = [
         aliases for aliases in _required_parameters(fencing.agent) if not keys.intersection(aliases)
     ]
     if missing:
         names = " and ".join(f"'{aliases[0]}'" for aliases in missing)
-        values.report_key(at, f"{fencing.agent} needs {names} for '{name}'")
+        validator.report_key(at, f"{fencing.agent} needs {names} for '{name}'")
 
 
 def _required_parameters(agent_name: str) -> Iterator[tuple[str, ...]]:
     """Yields the required parameters according to the agent's metadata, each with its old name. `ip` counts
     as required: many agents do not mark it so, but fail without it."""
     metadata = agent("stonith", "", agent_name)
-    for parameter in metadata.parameters.values() if metadata else ():
+    if not metadata:
+        return
+    for parameter in metadata.parameters.values():
         needed = parameter.required or (parameter.name == "ip" and parameter.default is None)
         if (
             needed

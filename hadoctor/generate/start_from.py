@@ -47,14 +47,12 @@ def start_from(
     """Returns the description of an existing cluster for a release of corosync, or an error message.
 
     Uses the first corosync.conf with a nodelist and the first Pacemaker configuration among `subjects`. The
-    helper functions append whatever they cannot keep to the list `lost`."""
+    helper functions append whatever they cannot keep to the list `dropped`."""
     corosync: Corosync | None = None
     pacemaker: Pacemaker | None = None
     facts = Facts({})
     unused: list[str] = []
     templates: list[str] = []
-    # A `Subject` is an input with its facts, and a bare `Input` is one that could not be read. `with_parts`
-    # adds the further configurations that a file contains.
     for subject in with_parts(subjects):
         if isinstance(subject, Input):
             unused.append(f"{subject.path}: {subject.error}")
@@ -74,20 +72,22 @@ def start_from(
     unused += dict.fromkeys(templates)
     if corosync is None:
         return "; ".join(("no corosync.conf with a nodelist found", *dict.fromkeys(templates)))
-    lost: list[str] = []
-    data: dict[str, Any] = {"cluster": {"name": _cluster_name(corosync, lost)}}
+    dropped: list[str] = []
+    data: dict[str, Any] = {"cluster": {"name": _cluster_name(corosync, dropped)}}
     old_version = corosync.number("totem.config_version") or 0
     if 0 < old_version < MAX_CONFIG_VERSION:
         data["cluster"]["config_version"] = old_version + 1
-    data["nodes"] = [_node(number, node, facts, lost) for number, node in enumerate(corosync.nodes)]
+    data["nodes"] = [
+        _node(number, node, facts, dropped) for number, node in enumerate(corosync.nodes)
+    ]
     if corosync.text("quorum.device.model") == "net":
         data["quorum"] = {"device": corosync.text("quorum.device.net.host") or ""}
-    data["cluster"] |= _transport(corosync, target, lost)
-    _note_lost_settings(corosync, lost)
-    data, lost = _decode_strings(data), _decode_strings(lost)
+    data["cluster"] |= _transport(corosync, target, dropped)
+    _note_lost_settings(corosync, dropped)
+    data, dropped = _decode_strings(data), _decode_strings(dropped)
     if pacemaker is not None:
-        data.update(resources(pacemaker, lost))
-    return ImportedCluster(data, (*unused, *lost))
+        data.update(_resource_tables(pacemaker, dropped))
+    return ImportedCluster(data, (*unused, *dropped))
 
 
 def _decode_strings(value: Any) -> Any:
@@ -101,41 +101,41 @@ def _decode_strings(value: Any) -> Any:
     )
 
 
-def _cluster_name(corosync: Corosync, lost: list[str]) -> str:
+def _cluster_name(corosync: Corosync, dropped: list[str]) -> str:
     name = corosync.text("totem.cluster_name") or ""
     if CLUSTER_NAME.fits(name):
         return name
     if name:
-        lost.append(f"cluster name '{name}': expected {ID.expected}")
+        dropped.append(f"cluster name '{name}': expected {ID.expected}")
     return "cluster"
 
 
-def _transport(corosync: Corosync, target: Target, lost: list[str]) -> dict[str, str]:
+def _transport(corosync: Corosync, target: Target, dropped: list[str]) -> dict[str, str]:
     """Returns the transport setting for [cluster]; empty if the default applies."""
     # Only transports that encrypt are carried over; the first is the default.
     usable = [transport.name for transport in transports(target).values() if transport.encrypts]
     name = corosync.transport or usable[0]
     if name not in usable:
-        lost.append(
+        dropped.append(
             f"transport {name}: replaced by {usable[0]}, which supports encryption and several links"
         )
         return {}
     if not corosync.crypto.encrypted:
-        lost.append("unencrypted traffic: encryption is now on (--authkey creates a key)")
+        dropped.append("unencrypted traffic: encryption is now on (--authkey creates a key)")
     if corosync.text("totem.rrp_mode") == "active" and target.before("3.0"):
-        lost.append("rrp_mode active: replaced by passive")
+        dropped.append("rrp_mode active: replaced by passive")
     return {} if name == usable[0] else {"transport": name}
 
 
-def _note_lost_settings(corosync: Corosync, lost: list[str]) -> None:
+def _note_lost_settings(corosync: Corosync, dropped: list[str]) -> None:
     for path, entry in corosync.cmap.entries.items():
         # Settings in subsections, such as `totem.interface`, are not reported.
         in_subsection = path.count(".") > 1
         if path.startswith(_SECTIONS) and path not in _GENERATED_SETTINGS and not in_subsection:
-            lost.append(f"{path} {entry.text}")
+            dropped.append(f"{path} {entry.text}")
 
 
-def _node(number: int, node: NodelistNode, facts: Facts, lost: list[str]) -> dict[str, Any]:
+def _node(number: int, node: NodelistNode, facts: Facts, dropped: list[str]) -> dict[str, Any]:
     """Returns the table for a node of the nodelist; `number` is its position, from 0. Host names are
     resolved with the hosts file in `facts`, as a description needs IP addresses."""
     hosts = facts.get(Hosts)
@@ -152,17 +152,15 @@ def _node(number: int, node: NodelistNode, facts: Facts, lost: list[str]) -> dic
         if isinstance(literal, Literal):
             addresses.append(str(literal))
         else:
-            lost.append(f"the address of '{entry.text}': cannot be resolved here")
+            dropped.append(f"the address of '{entry.text}': cannot be resolved here")
     name = node.name.text if node.name else node.label
     if isinstance(parse(name), Literal):
         name = f"node{number + 1}"
-        lost.append(f"node name '{node.label}': replaced by {name}")
+        dropped.append(f"node name '{node.label}': replaced by {name}")
     return {"name": name, "id": node.nodeid or number + 1, "addresses": addresses}
 
 
-# The resources of an existing cluster, in the form of a description.
-
-Data = dict[str, Any]
+TomlTable = dict[str, Any]
 _IGNORED_PROPERTIES = frozenset(
     "fencing-enabled no-quorum-policy start-failure-is-fatal have-watchdog dc-version"
     " cluster-infrastructure cluster-name last-lrm-refresh maintenance-mode".split()
@@ -172,42 +170,41 @@ not have."""
 _ADDRESS_PARAMETERS = frozenset(("ip", "cidr_netmask", "nic"))
 
 
-def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
+def _resource_tables(pacemaker: Pacemaker, dropped: list[str]) -> TomlTable:
     """Returns the floating IPs with the resources in their groups, and the fence devices. Disabled fencing
     is not carried over: the user has to choose it again."""
-    addresses: list[Data] = []
-    fencing: Data = {}
+    addresses: list[TomlTable] = []
+    fencing: TomlTable = {}
     fence_ids = {fence_device.id for fence_device in pacemaker.fence_devices}
     for resource in pacemaker.top_level_resources:
         if resource.kind == "primitive" and resource.is_fencing:
-            _add_fence_device(resource, fencing, lost)
-        elif floating_ips := _floating_ips(resource, lost):
+            _add_fence_device(resource, fencing, dropped)
+        elif floating_ips := _floating_ips(resource, dropped):
             addresses += floating_ips
         else:
-            lost.append(
+            dropped.append(
                 f"resource '{resource.id}': only floating IPs and resources in their groups are supported"
             )
     # Constraints on fence devices are not reported, as each generated device gets its own constraint, which
     # keeps it off the node that it fences.
-    lost += [
+    dropped += [
         f"constraint '{constraint.id}'"
         for constraint in pacemaker.constraints
         if constraint.element.get("rsc") not in fence_ids
     ]
-    # `spellings` gives all names under which the release of Pacemaker reads a property.
     ignored_names = {
         name for property_name in _IGNORED_PROPERTIES for name in pacemaker.spellings(property_name)
     }
-    lost += [
+    dropped += [
         f"property {setting.name} {setting.value}"
         for setting in pacemaker.properties
         if setting.name not in ignored_names
     ]
-    data: Data = {"addresses": addresses} if addresses else {}
+    data: TomlTable = {"addresses": addresses} if addresses else {}
     return {**data, "fencing": fencing} if fencing else data
 
 
-def _floating_ips(top_resource: Resource, lost: list[str]) -> list[Data]:
+def _floating_ips(top_resource: Resource, dropped: list[str]) -> list[TomlTable]:
     """Returns the floating IPs in a top-level resource; empty if it has none or is neither a primitive nor
     a group."""
     members = [resource for resource in top_resource.walk() if resource.kind == "primitive"]
@@ -216,16 +213,16 @@ def _floating_ips(top_resource: Resource, lost: list[str]) -> list[Data]:
         member.agent is None for member in members
     ):
         return []
-    addresses = [_address(resource, lost) for resource in ip_resources]
+    addresses = [_address(resource, dropped) for resource in ip_resources]
     if top_resource.kind == "primitive" or not addresses:
         # An address outside a group does not show which services depend on it. Without the key `services`,
         # the reader of the description asks the user to name them.
         return addresses
     if members[: len(ip_resources)] != ip_resources:
-        lost.append(f"the order in group '{top_resource.id}': addresses now come first")
+        dropped.append(f"the order in group '{top_resource.id}': addresses now come first")
     # The addresses of a group share its services, so only the first one lists them.
     first, *others = ({**address, "group": top_resource.id} for address in addresses)
-    services = [_service(member, lost) for member in members if member not in ip_resources]
+    services = [_service(member, dropped) for member in members if member not in ip_resources]
     return [{**first, "services": services}, *others]
 
 
@@ -241,56 +238,56 @@ def _parameters(resource: Resource) -> dict[str, str]:
     }
 
 
-def _note_lost_meta(resource: Resource, lost: list[str]) -> None:
-    lost += [
+def _note_lost_meta(resource: Resource, dropped: list[str]) -> None:
+    dropped += [
         f"{attribute.name} {attribute.value} of '{resource.id}'" for attribute in resource.own_meta
     ]
 
 
-def _address(resource: Resource, lost: list[str]) -> Data:
+def _address(resource: Resource, dropped: list[str]) -> TomlTable:
     parameters = _parameters(resource)
-    address: Data = {"name": resource.id, "ip": parameters.get("ip", "")}
+    address: TomlTable = {"name": resource.id, "ip": parameters.get("ip", "")}
     prefix = parameters.get("cidr_netmask", "")
     if prefix.isascii() and prefix.isdecimal():
         # A prefix of 32 (128 in IPv6) leaves the agent no network by which to find the interface, so it is
         # only kept together with `nic`. `[:4]` protects int() from a huge number.
         is_host_prefix = int(prefix[:4]) == BITS[6 if ":" in address["ip"] else 4]
         if is_host_prefix and not parameters.get("nic"):
-            lost.append(f"prefix {prefix} of '{resource.id}': replaced by that of its network")
+            dropped.append(f"prefix {prefix} of '{resource.id}': replaced by that of its network")
         else:
             address["prefix"] = int(prefix[:4])
     if parameters.get("nic"):
         address["nic"] = parameters["nic"]
-    lost += [
+    dropped += [
         f"{key} {parameters[key]} of '{resource.id}'"
         for key in parameters
         if key not in _ADDRESS_PARAMETERS
     ]
-    _note_lost_meta(resource, lost)
+    _note_lost_meta(resource, dropped)
     return address
 
 
-def _service(resource: Resource, lost: list[str]) -> Data:
-    _note_lost_meta(resource, lost)
+def _service(resource: Resource, dropped: list[str]) -> TomlTable:
+    _note_lost_meta(resource, dropped)
     agent = resource.agent.name if resource.agent else ""
-    service: Data = {"name": resource.id, "agent": agent}
+    service: TomlTable = {"name": resource.id, "agent": agent}
     parameters = _parameters(resource)
     return {**service, "parameters": parameters} if parameters else service
 
 
-def _add_fence_device(resource: Resource, fencing: Data, lost: list[str]) -> None:
-    """Adds a fence device to `fencing`, or to `lost` if the description cannot express it."""
+def _add_fence_device(resource: Resource, fencing: TomlTable, dropped: list[str]) -> None:
+    """Adds a fence device to `fencing`, or to `dropped` if the description cannot express it."""
     agent = (resource.agent.name if resource.agent else "").partition(":")[2]
     parameters = _parameters(resource)
     name = parameters.pop("pcmk_host_list", "")
     # A description has one device for each single node, and the same agent for all of them.
     if not name or " " in name or "," in name or fencing.get("agent", agent) != agent:
-        lost.append(f"fence device '{resource.id}': each node needs one of its own")
+        dropped.append(f"fence device '{resource.id}': each node needs one of its own")
         return
     if resource.id != f"fence-{name}":
-        lost.append(f"name of fence device '{resource.id}': replaced by fence-{name}")
+        dropped.append(f"name of fence device '{resource.id}': replaced by fence-{name}")
     for key in [key for key in parameters if key.startswith("pcmk_host")]:
-        lost.append(f"{key} of '{resource.id}'")
+        dropped.append(f"{key} of '{resource.id}'")
         del parameters[key]
     fencing["agent"] = agent
     fencing.setdefault("nodes", {})[name] = parameters

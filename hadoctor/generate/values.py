@@ -1,5 +1,7 @@
-"""Reads single values from the description of a new cluster (cluster.toml), and records every error with its
-position in that file. Also builds a description from command line options, and writes one as TOML."""
+"""Reads single values from the description of a new cluster (cluster.toml), and records every error with
+its position in that file.
+
+The reading continues after an error, so that all errors are reported at once."""
 
 from __future__ import annotations
 
@@ -32,7 +34,7 @@ _PARAMETER = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}")
 _VALUE = re.compile(r"[^\x00-\x1f\x7f\"'\\`$\ud800-\udfff\ufffe\uffff]{1,255}")
 # Matches `<` or `&` after a character that is not ASCII. Pacemaker 2.1.5 stops escaping a value at the
 # first such character, and so would write a CIB that it cannot read.
-_UNREADABLE = re.compile(r"[^\x00-\x7f].*[<&]")
+_UNSTORABLE = re.compile(r"[^\x00-\x7f].*[<&]")
 MAX_PROBLEMS = 100
 Parameters = tuple[tuple[str, str], ...]
 
@@ -69,17 +71,17 @@ class Values:
     TOML path of the value; where a method takes a table, the last part of `path` is the key."""
 
     def __init__(self, positions: TomlPositions) -> None:
-        self._places = positions
+        self._positions = positions
         self.problems: list[DescriptionProblem] = []
 
     def report_value(self, path: Path, message: str) -> None:
         """Reports an invalid value."""
         if not self.has_too_many_errors:
-            self._note(DescriptionProblem(*self._places.value(path), message))
+            self._note(DescriptionProblem(*self._positions.value(path), message))
 
     def report_key(self, path: Path, message: str) -> None:
         """Reports an invalid key, or something missing in its table."""
-        self._note(DescriptionProblem(*self._places.key(path), message))
+        self._note(DescriptionProblem(*self._positions.key(path), message))
 
     @property
     def has_too_many_errors(self) -> bool:
@@ -218,7 +220,7 @@ class Values:
                     f"{key}: {display} cannot be used: quotes, backslashes, $ and control characters are"
                     " not allowed",
                 )
-            elif _UNREADABLE.search(text):
+            elif _UNSTORABLE.search(text):
                 self.report_value(
                     (*path, key),
                     f"{key}: Pacemaker cannot store '<' or '&' after a letter that is not ASCII",
@@ -263,12 +265,6 @@ def _truncate(text: str) -> str:
     return text if len(text) <= 60 else text[:59] + "…"
 
 
-# Finds the positions of keys and values in a TOML file, as the standard library returns only the
-# values.
-#
-# Only meant for text that the library has accepted. For any other text the result is arbitrary, but
-# the scan still ends.
-
 Path = tuple[str | int, ...]
 """The keys and list indexes that lead to a value, e.g. `("nodes", 0, "name")`."""
 _SPACE = re.compile(r"(?:[ \t\r\n]|#[^\n]*)*")
@@ -295,22 +291,21 @@ class TomlPositions:
 
     def __init__(self, text: str) -> None:
         self._text = text
-        self._at = 0
-        # `_keys` and `_values` hold offsets in the text.
-        self._keys: dict[Path, int] = {}
-        self._values: dict[Path, int] = {}
+        self._offset = 0
+        self._key_offsets: dict[Path, int] = {}
+        self._value_offsets: dict[Path, int] = {}
         # The number of tables seen so far in each array of tables.
-        self._counts: dict[Path, int] = {}
+        self._table_counts: dict[Path, int] = {}
         self._document()
 
     def key(self, path: Path) -> TomlPosition:
         """Returns the position of a key or table header. Falls back to the enclosing table, then to the
         beginning of the file."""
-        return self._first((self._keys, self._values), path)
+        return self._first((self._key_offsets, self._value_offsets), path)
 
     def value(self, path: Path) -> TomlPosition:
         """Returns the position of a key's value."""
-        return self._first((self._values, self._keys), path)
+        return self._first((self._value_offsets, self._key_offsets), path)
 
     def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> TomlPosition:
         """Returns the position of the path, or of its nearest parent, in the first map that has it."""
@@ -325,28 +320,27 @@ class TomlPositions:
         line = self._text.count("\n", 0, offset) + 1
         return TomlPosition(line, offset - self._text.rfind("\n", 0, offset))
 
-    # The scanner. Each step either advances or ends the document.
-
     def _document(self) -> None:
+        """Scans the whole text. Each step either advances or ends the document."""
         table: Path = ()
         self._skip(_SPACE)
-        while self._at < len(self._text):
-            start = self._at
+        while self._offset < len(self._text):
+            start = self._offset
             if self._text[start] == "[":
                 is_array = self._text.startswith("[[", start)
-                self._at += 2 if is_array else 1
+                self._offset += 2 if is_array else 1
                 table = self._resolve_arrays(self._dotted_key())
                 if is_array:
-                    self._keys.setdefault(table, start)
-                    count = self._counts.get(table, 0)
-                    self._counts[table] = count + 1
+                    self._key_offsets.setdefault(table, start)
+                    count = self._table_counts.get(table, 0)
+                    self._table_counts[table] = count + 1
                     table = (*table, count)
-                self._keys.setdefault(table, start)
+                self._key_offsets.setdefault(table, start)
                 self._take("]]" if is_array else "]")
             else:
                 self._pair(table)
             self._skip(_SPACE)
-            if self._at == start:
+            if self._offset == start:
                 return
 
     def _resolve_arrays(self, path: Path) -> Path:
@@ -354,15 +348,15 @@ class TomlPositions:
         table in that array."""
         resolved: Path = ()
         for part in path:
-            if resolved in self._counts:
-                resolved = (*resolved, self._counts[resolved] - 1)
+            if resolved in self._table_counts:
+                resolved = (*resolved, self._table_counts[resolved] - 1)
             resolved = (*resolved, part)
         return resolved
 
     def _pair(self, table: Path, depth: int = 0) -> None:
-        start = self._at
+        start = self._offset
         path = (*table, *self._dotted_key())
-        self._keys.setdefault(path, start)
+        self._key_offsets.setdefault(path, start)
         self._skip(_BLANK)
         self._take("=")
         self._skip(_BLANK)
@@ -372,63 +366,67 @@ class TomlPositions:
         parts: list[str] = []
         while True:
             self._skip(_BLANK)
-            match = _BARE_KEY.match(self._text, self._at) or _STRING.match(self._text, self._at)
+            match = _BARE_KEY.match(self._text, self._offset) or _STRING.match(
+                self._text, self._offset
+            )
             if not match:
                 return tuple(parts)
             parts.append(_unquote(match[0]) if match[0][0] in "\"'" else match[0])
-            self._at = match.end()
+            self._offset = match.end()
             self._skip(_BLANK)
             if not self._take("."):
                 return tuple(parts)
 
     def _value(self, path: Path, depth: int) -> None:
-        self._values.setdefault(path, self._at)
+        self._value_offsets.setdefault(path, self._offset)
         if depth > 50:
             # No description is nested this deeply. The scan ends here, to stay below Python's recursion
             # limit.
-            self._at = len(self._text)
+            self._offset = len(self._text)
         elif self._take("["):
             self._array(path, depth)
         elif self._take("{"):
             self._inline_table(path, depth)
         else:
-            match = _STRING.match(self._text, self._at) or _BARE_VALUE.match(self._text, self._at)
-            self._at = match.end() if match else self._at
+            match = _STRING.match(self._text, self._offset) or _BARE_VALUE.match(
+                self._text, self._offset
+            )
+            self._offset = match.end() if match else self._offset
 
     def _array(self, path: Path, depth: int) -> None:
         number = 0
         while True:
             self._skip(_SPACE)
-            start = self._at
+            start = self._offset
             if self._take("]") or start >= len(self._text):
                 return
             self._value((*path, number), depth + 1)
             number += 1
             self._skip(_SPACE)
             self._take(",")
-            if self._at == start:
+            if self._offset == start:
                 return
 
     def _inline_table(self, path: Path, depth: int) -> None:
         while True:
             self._skip(_SPACE)
-            start = self._at
+            start = self._offset
             if self._take("}") or start >= len(self._text):
                 return
             self._pair(path, depth + 1)
             self._skip(_SPACE)
             self._take(",")
-            if self._at == start:
+            if self._offset == start:
                 return
 
     def _skip(self, pattern: re.Pattern[str]) -> None:
-        match = pattern.match(self._text, self._at)
-        self._at = match.end() if match else self._at
+        match = pattern.match(self._text, self._offset)
+        self._offset = match.end() if match else self._offset
 
     def _take(self, word: str) -> bool:
         """Skips `word` if it comes next, and returns whether it did."""
-        if self._text.startswith(word, self._at):
-            self._at += len(word)
+        if self._text.startswith(word, self._offset):
+            self._offset += len(word)
             return True
         return False
 
@@ -441,11 +439,6 @@ def _unquote(text: str) -> str:
         return str(tomllib.loads(f"k = {text}")["k"])
     except tomllib.TOMLDecodeError:
         return text[1:-1]
-
-
-# Writes a description as TOML, e.g. one from questions, options or an existing cluster.
-
-Lines = Iterator[str]
 
 
 def toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
@@ -470,7 +463,7 @@ def _empty_secrets(value: Any, key: str = "") -> Any:
     return "" if is_secret(key) else value
 
 
-def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Lines:
+def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Iterator[str]:
     for key, value in data.items():
         if not _is_table(value):
             yield f"{_key(key)} = {_value(value)}"
@@ -517,9 +510,7 @@ def _string(text: str) -> str:
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
-# Turns command line options into a description as TOML data.
-
-Data = dict[str, Any]
+TomlTable = dict[str, Any]
 
 
 class DescriptionOptions(NamedTuple):
@@ -543,7 +534,7 @@ class DescriptionOptions(NamedTuple):
     distribution: str | None = None
 
 
-def with_options(data: Data, options: DescriptionOptions) -> Data | str:
+def with_options(data: TomlTable, options: DescriptionOptions) -> TomlTable | str:
     """Adds the options to the description; they replace nodes and addresses with the same name.
     Returns an error text for an invalid option."""
     merged = {**data}
@@ -577,12 +568,12 @@ def with_options(data: Data, options: DescriptionOptions) -> Data | str:
     return merged
 
 
-def _update_table(data: Data, key: str, values: Data) -> None:
+def _update_table(data: TomlTable, key: str, values: TomlTable) -> None:
     if values:
         data[key] = {**data.get(key, {}), **values}
 
 
-def _merge_by_name(data: Data, key: str, entry: Data) -> None:
+def _merge_by_name(data: TomlTable, key: str, entry: TomlTable) -> None:
     """Adds an entry to the list `data[key]`, or merges it into the entry with the same name."""
     entries = data.get(key, [])
     known = [old["name"] for old in entries]
@@ -592,7 +583,7 @@ def _merge_by_name(data: Data, key: str, entry: Data) -> None:
         data[key] = [*entries, entry]
 
 
-def _add_service(data: Data, text: str) -> str | None:
+def _add_service(data: TomlTable, text: str) -> str | None:
     """Applies a --service option, which is ADDRESS=AGENT or ADDRESS=none. Returns an error message if it is
     invalid."""
     name, equal, agent = text.partition("=")
@@ -608,7 +599,7 @@ def _add_service(data: Data, text: str) -> str | None:
     return f"--service '{text}': unknown address '{name}'"
 
 
-def _add_fence_option(data: Data, text: str) -> str | None:
+def _add_fence_option(data: TomlTable, text: str) -> str | None:
     """Applies a --fence-option, which is KEY=VALUE for all nodes or NODE:KEY=VALUE for one. Returns an
     error message if it is invalid."""
     key, equal, value = text.partition("=")

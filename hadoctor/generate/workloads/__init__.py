@@ -1,7 +1,9 @@
-"""Applications whose vendors prescribe the cluster's configuration: `databases` and `sap`.
+"""Builds the configurations that vendors prescribe for their applications: `drbd_postgresql`, `sqlserver`,
+`hana` and `s4hana`.
 
-Each workload has a function that reads its table in the description and returns a `Workload`, or None after
-an error that prevents building one. `read.WORKLOADS` lists these functions."""
+Each workload has a function that reads its table in the description and returns a `Workload`, or None
+after an error that prevents building one. `WORKLOADS` in `reading/cluster.py` lists these functions.
+`table`, `promotable` and `sap` have what the workloads share."""
 
 from __future__ import annotations
 
@@ -29,7 +31,6 @@ class WorkloadTable(NamedTuple):
     """The TOML table of a workload, with methods that read and validate its keys."""
 
     values: Values
-    """The validator that collects the errors."""
     table: dict[str, Any]
     path: Path
     """The TOML path of `table`."""
@@ -90,9 +91,6 @@ class WorkloadTable(NamedTuple):
             )
 
 
-# Resources that run next to the promoted instance of a clone.
-
-
 def promotable(resource: PrimitiveSpec, cluster: Description, **meta: str) -> CloneSpec:
     """Returns a promotable clone with an instance on each node, one of which is promoted."""
     counts = {"promoted-max": "1", "clone-max": str(len(cluster.nodes)), "clone-node-max": "1"}
@@ -112,8 +110,8 @@ def with_promoted(
     if len(resources) > 1:
         name = f"{clone.resource}-group"
         yield GroupSpec(name, tuple(resource.id for resource in resources))
-    # The first of `roles` is the promoted one.
-    yield ColocationSpec(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
+    promoted_role, _ = roles(cluster.targets)
+    yield ColocationSpec(f"{name}-with-primary", score, name, clone.id, promoted_role)
     if score == INFINITY:
         yield OrderSpec(
             f"{name}-after-promote", "Mandatory", (clone.id, "promote"), (name, "start")

@@ -1,7 +1,4 @@
-"""The workloads PostgreSQL on DRBD and Microsoft SQL Server.
-
-A workload is an application whose vendor prescribes the cluster's configuration. The user describes it in a
-table of cluster.toml. `monitor` and `role_monitors` take an interval and a timeout, in seconds."""
+"""Configures PostgreSQL on a file system that DRBD replicates between two nodes."""
 
 from __future__ import annotations
 
@@ -24,8 +21,6 @@ from hadoctor.generate.description import (
 from hadoctor.generate.read_nodes import ADDRESS_KEYS, ID
 from hadoctor.generate.values import Form
 from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
-
-# PostgreSQL on a file system that DRBD replicates between two nodes.
 
 _POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
 _ABSOLUTE_PATH = Form(
@@ -50,14 +45,13 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
     resource = section.required("resource", ID)
     port = section.port("replication_port", 7788)
     home, paths = _postgresql_paths(section, cluster)
-    # No parameter is fixed (`{}`): `paths` are only defaults, which the user may override.
-    parameters = section.parameters(_POSTGRESQL_AGENT, {}, **paths)
+    parameters = section.parameters(_POSTGRESQL_AGENT, fixed={}, **paths)
     filesystem = _filesystem_parameters(section, resource, home, parameters["pgdata"])
     address = section.address("postgresql-ip")
     if address is None:
         return None
     operations = (
-        *role_monitors(cluster.targets, 29, 20),
+        *role_monitors(cluster.targets, interval=29, timeout=20),
         *timeouts(start=240, stop=100, promote=90, demote=90, notify=90),
     )
     disk = PrimitiveSpec("drbd", "ocf:linbit:drbd", {"drbd_resource": resource}, operations)
@@ -67,14 +61,14 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
             "postgresql-files",
             "ocf:heartbeat:Filesystem",
             filesystem,
-            (monitor(20, 40), *timeouts(start=60, stop=60)),
+            (monitor(interval=20, timeout=40), *timeouts(start=60, stop=60)),
         ),
         *address_resources(cluster, address),
         PrimitiveSpec(
             "postgresql",
             _POSTGRESQL_AGENT,
             parameters,
-            (monitor(30, 30), *timeouts(start=120, stop=120)),
+            (monitor(interval=30, timeout=30), *timeouts(start=120, stop=120)),
         ),
     )
     return Workload(
@@ -99,16 +93,18 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
 def _postgresql_paths(section: WorkloadTable, cluster: Description) -> tuple[str, dict[str, str]]:
     """Returns the home directory of PostgreSQL in the distribution's packages, and the matching agent
     parameters."""
-    values, path = section.values, (*section.path, "version")
+    validator, path = section.values, (*section.path, "version")
     if cluster.distribution != "debian":
         if cluster.distribution and "version" in section.table:
-            values.report_key(path, "version is only for debian: set other paths in 'parameters'")
+            validator.report_key(
+                path, "version is only for debian: set other paths in 'parameters'"
+            )
         return "/var/lib/pgsql", {"pgdata": "/var/lib/pgsql/data"}
     if "version" not in section.table:
-        values.report_key(
+        validator.report_key(
             section.path, "the paths on debian need PostgreSQL's 'version', such as 15"
         )
-    version = values.number(section.table, path, 10, 99, None)
+    version = validator.number(section.table, path, 10, 99, None)
     return "/var/lib/postgresql", {
         "pgctl": f"/usr/lib/postgresql/{version}/bin/pg_ctl",
         "pgdata": f"/var/lib/postgresql/{version}/main",
@@ -121,17 +117,17 @@ def _filesystem_parameters(
 ) -> dict[str, str]:
     """Returns the parameters of the Filesystem resource on volume 0 of the DRBD resource. It is mounted at
     `home` by default, and must contain the data directory `pgdata`."""
-    values, table, path, _ = section
-    directory = values.text(table, (*path, "directory"), _ABSOLUTE_PATH, home)
+    validator, table, path, _ = section
+    directory = validator.text(table, (*path, "directory"), _ABSOLUTE_PATH, home)
     if not PurePosixPath(posixpath.normpath(pgdata)).is_relative_to(directory):
-        values.report_value(
+        validator.report_value(
             (*path, "directory") if "directory" in table else (*path, "parameters", "pgdata"),
             f"parameters.pgdata ({pgdata}) is outside of directory ({directory}): it would not be replicated",
         )
     return {
         "device": f"/dev/drbd/by-res/{resource}/0",
         "directory": directory,
-        "fstype": values.word(table, (*path, "fstype"), ("xfs", "ext4"), "xfs"),
+        "fstype": validator.word(table, (*path, "fstype"), ("xfs", "ext4"), "xfs"),
     }
 
 
@@ -164,8 +160,6 @@ def _postgresql_preparations(
     )
 
 
-# An availability group of Microsoft SQL Server, with the address of its listener.
-
 _SQLSERVER_AGENT = "ocf:mssql:ag"
 
 
@@ -185,7 +179,7 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
     if address is None:
         return None
     operations = (
-        *role_monitors(cluster.targets, 11, 60),
+        *role_monitors(cluster.targets, interval=11, timeout=60),
         *timeouts(start=60, stop=60, promote=60, demote=60, notify=60),
     )
     replica = PrimitiveSpec(

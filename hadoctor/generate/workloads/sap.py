@@ -1,7 +1,4 @@
-"""The workloads SAP HANA and SAP S/4HANA.
-
-A workload is an application whose vendor prescribes the cluster's configuration. The user describes it in a
-table of cluster.toml. `monitor` and `role_monitors` take an interval and a timeout, in seconds."""
+"""Defines what the workloads SAP HANA and SAP S/4HANA have in common."""
 
 from __future__ import annotations
 
@@ -29,8 +26,6 @@ from hadoctor.generate.values import Form
 from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
 from hadoctor.host_name import comparable_name
 
-# What SAP HANA and the central services of S/4HANA have in common.
-
 SID = Form(
     re.compile(r"[A-Z][A-Z0-9]{2}").fullmatch,
     'a capital letter, then two capitals or digits, such as "HA1"',
@@ -57,8 +52,6 @@ def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
     }
 
 
-# SAP HANA scale-up with system replication, with the classic agents or those of SAPHanaSR-angi.
-
 _HANA_AGENTS = Form(
     ("angi", "classic").__contains__, '"angi" (SAPHanaController) or "classic" (SAPHana)'
 )
@@ -76,15 +69,15 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.require_nodes(cluster, count_fits=len(cluster.nodes) == 2, required_count="2 nodes")
     provider = sap_provider(section, cluster)
     sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
-    angi = section.required("agents", _HANA_AGENTS) != "classic"
+    uses_angi = section.required("agents", _HANA_AGENTS) != "classic"
     # SUSE with corosync 3 is SLES 16.
-    if not angi and cluster.distribution == "suse" and not cluster.corosync_2:
+    if not uses_angi and cluster.distribution == "suse" and not cluster.corosync_2:
         section.values.report_value(
             (*section.path, "agents"),
             'SLES 16 no longer has the classic agents: use "angi", or [host] distribution = "sles15"',
         )
     instance_parameters = {"SID": sid, "InstanceNumber": number}
-    agent = f"{provider}:{'SAPHanaController' if angi else 'SAPHana'}"
+    agent = f"{provider}:{'SAPHanaController' if uses_angi else 'SAPHana'}"
     parameters = section.parameters(
         agent,
         instance_parameters,
@@ -96,9 +89,12 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     if address is None or not number:
         return None
     operations = (
-        *role_monitors(cluster.targets, 60, 700),
+        *role_monitors(cluster.targets, interval=60, timeout=700),
         *timeouts(
-            start=3600, stop=600 if angi else 3600, promote=900 if angi else 3600, demote=320
+            start=3600,
+            stop=600 if uses_angi else 3600,
+            promote=900 if uses_angi else 3600,
+            demote=320,
         ),
     )
     database = PrimitiveSpec("hana", agent, parameters, operations, {"priority": "100"})
@@ -108,7 +104,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         elements=(
             database,
             clone,
-            *_hana_monitoring(provider, instance_parameters, clone, cluster, angi=angi),
+            *_hana_monitoring(provider, instance_parameters, clone, cluster, uses_angi=uses_angi),
             *with_promoted(
                 clone, ip_resources, cluster, str(_COLOCATION_SCORE * len(ip_resources))
             ),
@@ -122,7 +118,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             (int(f"{first_digit}{number}00"), int(f"{first_digit}{number}99"))
             for first_digit in (3, 4)
         ),
-        preparations=tuple(_hana_preparations(sid, number, angi=angi)),
+        preparations=tuple(_hana_preparations(sid, number, uses_angi=uses_angi)),
         healthy="hana promoted on the primary, hana-ip on the same node",
         takeover="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
         " is no takeover without it. Unless AUTOMATED_REGISTER is true, register the former primary"
@@ -137,10 +133,13 @@ def _hana_monitoring(
     database_clone: CloneSpec,
     cluster: Description,
     *,
-    angi: bool,
+    uses_angi: bool,
 ) -> Iterator[Element]:
     """Yields the resources that watch HANA on each node, with their constraints."""
-    operations = (monitor(50 if angi else 10, 600), *timeouts(start=600, stop=300))
+    operations = (
+        monitor(interval=50 if uses_angi else 10, timeout=600),
+        *timeouts(start=600, stop=300),
+    )
     topology = CloneSpec("hana-topology", _CLONE_META)
     yield PrimitiveSpec(
         topology.resource, f"{provider}:SAPHanaTopology", instance_parameters, operations
@@ -154,15 +153,15 @@ def _hana_monitoring(
     yield order
     # SAPHanaFilesystem can only react to a failure by having the node fenced, so it is left out without
     # fencing.
-    if angi and cluster.fenced:
-        operations = (monitor(120, 120), *timeouts(start=10, stop=20))
+    if uses_angi and cluster.fenced:
+        operations = (monitor(interval=120, timeout=120), *timeouts(start=10, stop=20))
         yield PrimitiveSpec(
             "hana-filesystem", f"{provider}:SAPHanaFilesystem", instance_parameters, operations
         )
         yield CloneSpec("hana-filesystem", _CLONE_META)
 
 
-def _hana_preparations(sid: str, number: str, *, angi: bool) -> Iterator[str]:
+def _hana_preparations(sid: str, number: str, *, uses_angi: bool) -> Iterator[str]:
     user = f"{sid.lower()}adm"
     yield (
         f"Install SAP HANA as {sid}, instance {number}, and the SAP Host Agent on both nodes. Leave"
@@ -175,7 +174,7 @@ def _hana_preparations(sid: str, number: str, *, angi: bool) -> Iterator[str]:
     )
     packages = (
         "SAPHanaSR-angi on SUSE, sap-hana-ha on RHEL"
-        if angi
+        if uses_angi
         else "SAPHanaSR on SUSE, resource-agents-sap-hana on RHEL"
     )
     yield f"Install the agents on both nodes: {packages}."
@@ -186,9 +185,6 @@ def _hana_preparations(sid: str, number: str, *, angi: bool) -> Iterator[str]:
         " `hadoctor diagnose` checks both once the cluster has the resources."
     )
 
-
-# The central services of SAP S/4HANA (ASCS) and their enqueue replicator (ERS): ENSA2, with file
-# systems that all nodes mount at boot ("simple mount").
 
 _HOSTNAME = Form(
     re.compile(r"[A-Za-z][A-Za-z0-9-]{0,12}").fullmatch,
@@ -304,7 +300,7 @@ def _instance_group(instance: _Instance, provider: str, cluster: Description) ->
             instance.id,
             _INSTANCE_AGENT,
             instance.parameters,
-            (monitor(20, 60), *timeouts(start=start_timeout, stop=stop_timeout)),
+            (monitor(interval=20, timeout=60), *timeouts(start=start_timeout, stop=stop_timeout)),
             {"resource-stickiness": "5000", "priority": "100"} if is_ascs else {},
         ),
     )
