@@ -5,4 +5,5 @@
 * `bundle` reads support bundles.
 * `probe` collects the facts of a running node, and `remote` does that over ssh.
 * `logs` reads the logs for `hadoctor history`.
-* `snapshots` holds the nodes that a diagnosis starts from."""
+* `snapshots` holds the nodes that a diagnosis starts from. `recent_log` adds their latest events, and
+  `roster` knows their names."""

@@ -1,7 +1,4 @@
-"""What a diagnosis starts from: the nodes, and the names that findings use for them.
-
-A `Subject` is one thing that rules check, with its facts: a configuration, or a node. An `Input` stands for a
-text that could not be read."""
+"""Holds the nodes that a diagnosis starts from, and says how their facts were obtained."""
 
 from __future__ import annotations
 
@@ -229,20 +226,18 @@ class Roster:
         self.examined = tuple(member.name for member in members)
         """The names of the members. `names` also has those of the unreachable nodes."""
         self.names = (*self.examined, *unreachable)
-        self._files = {
+        self._name_by_file = {
             member.subject.saved_facts_path: member.name
             for member in members
             if member.subject.saved_facts_path
         }
         """The name of each member, by the name of its saved facts, with which its sources begin."""
-        self.aliases = {
-            peer.name: self._files[peer.file]
-            for cluster in (
-                group_peers(member.subject for member in members).clusters if members[1:] else ()
-            )
-            for peer in (*cluster.members, *cluster.unconfigured)
-        }
+        self.aliases: dict[str, str] = {}
         """The member's name for each name under which a node is known."""
+        if len(members) > 1:
+            for cluster in group_peers(member.subject for member in members).clusters:
+                for peer in (*cluster.members, *cluster.unconfigured):
+                    self.aliases[peer.name] = self._name_by_file[peer.file]
         for member in members:
             running = member.facts.get(RunningMap)
             if isinstance(running, RunningMap) and running.local_node:
@@ -251,18 +246,17 @@ class Roster:
 
     def node_of(self, at: Span) -> str:
         """Returns the node that a span is on."""
-        return self._files.get(saved_file_of(at, self._files), self.examined[0])
+        return self._name_by_file.get(saved_file_of(at, self._name_by_file), self.examined[0])
 
     def paths(self, reported: Reported) -> Paths | None:
         """Returns the failing network paths that a finding is about, with node names instead of files."""
         data = reported.finding.data
         if not isinstance(data, Paths):
             return None
-        # `pairs` are the pairs of nodes with a failing path. `separated_pairs` may lose each other as a
-        # result, although their own path works.
         pairs, separated = (
             frozenset(
-                frozenset(self._files.get(file, file) for file in pair) for pair in file_pairs
+                frozenset(self._name_by_file.get(file, file) for file in pair)
+                for pair in file_pairs
             )
             for file_pairs in (data.pairs, data.separated_pairs)
         )
@@ -278,7 +272,7 @@ class Roster:
     def ordered(self, names: frozenset[str]) -> tuple[str, ...]:
         """Returns the names in the order of the roster, unknown ones last; empty if only the local node was
         asked."""
-        if not self._files:
+        if not self._name_by_file:
             return ()
         return (*(name for name in self.names if name in names), *sorted(names - set(self.names)))
 

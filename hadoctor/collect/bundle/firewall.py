@@ -1,9 +1,8 @@
-"""The firewall rules in a bundle.
+"""Reads the firewall rules in a bundle.
 
 Bundles have the rules of nftables as plain text, and sos has those of iptables only as a listing
-(`iptables -nvL`). This module converts them to the output of `nft -j` and `iptables-save`, because
-the Firewall fact, and so every file of saved facts, stores those texts themselves.
-"""
+(`iptables -nvL`). They are converted to the output of `nft -j` and `iptables-save`, because the
+Firewall fact, and so every file of saved facts, stores those texts themselves."""
 
 from __future__ import annotations
 
@@ -61,7 +60,6 @@ def recorded_firewall(node: CollectedNode) -> Firewall | Unknown:
         if any(f"*{table}\n" not in saved for table in legacy):
             gaps.append(f"the rules of {family}tables-legacy are not in the bundle")
     try:
-        # `blind` has the reasons why some rules cannot be read.
         return Firewall(nft_text_to_json(nft_text or ""), ipv4_rules, ipv6_rules, blind=tuple(gaps))
     except (ValueError, IndexError):
         return Unknown("the output of nft in the bundle cannot be read")
@@ -89,7 +87,7 @@ def _iptables_save_text(node: CollectedNode, family: str, nft_text: str) -> str:
         if text := node.output(
             f"{family}tables_(-t_{table}_-nvL{default})", required_text="Chain "
         ):
-            lines += [f"*{table}", *_convert_chains(text), "COMMIT"]
+            lines += [f"*{table}", *listing_to_save_lines(text), "COMMIT"]
     # The listing does not say which variant of iptables printed it. iptables-nft did if nft shows the same
     # tables, with chains such as INPUT or ufw-input. `model.firewall.iptables` takes rules without this
     # header for those of iptables-legacy.
@@ -98,7 +96,7 @@ def _iptables_save_text(node: CollectedNode, family: str, nft_text: str) -> str:
     return "\n".join(lines)
 
 
-def _convert_chains(listing: str) -> Iterator[str]:
+def listing_to_save_lines(listing: str) -> Iterator[str]:
     """Yields the lines of iptables-save for the chains in the output of `iptables -nvL`."""
     for title, rows in sections(listing, r"Chain (\S+ \(\w+ \w+).*"):
         # The title is `INPUT (policy ACCEPT` for a built-in chain, and `NAME (2 references` for any other.
@@ -128,12 +126,6 @@ def _convert_rule_options(row: re.Match[str]) -> Iterator[str]:
     if row[1]:
         yield f"{'-g' if row[8] else '-j'} {row[1]}"
 
-
-# The text of `nft list ruleset` as the JSON of `nft -j`.
-#
-# nft could do this conversion itself, but only as root, and by loading the rules of another machine into this
-# kernel. Whatever is not understood here makes its rule uncertain: the checks then do not know whether it
-# matches a packet.
 
 Words = deque[str]
 _WORD = re.compile(r'"[^"]*"|[{},;]|[^\s{},;"]+')
@@ -175,7 +167,8 @@ def _parse_objects(text: str) -> Iterator[dict[str, Any]]:
                 yield {
                     "rule": {**table, "chain": body["name"], "handle": handle, **_parse_rule(words)}
                 }
-                blocks += [("anonymous chain", {})] if words[-1] == "{" else []
+                if words[-1] == "{":
+                    blocks.append(("anonymous chain", {}))
             case ["elements", "=", "{", *arguments]:
                 body["elem"] = _parse_elements(deque(arguments))
             case ["flags" | "timeout" as key, *arguments]:

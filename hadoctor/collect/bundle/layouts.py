@@ -1,5 +1,4 @@
-"""Finds the nodes in a bundle, and knows where crm report, crm_report, sos report and supportconfig put
-their data.
+"""Finds the nodes in a bundle, and passes each to the reader for the tool that has collected it.
 
 Bundles are recognised by the files in them, because people rename the archives."""
 
@@ -31,9 +30,6 @@ from hadoctor.collect.probe.file_history import SCHEDULER_INPUTS
 from hadoctor.collect.probe.gather import Recorded, declared
 from hadoctor.collect.probe.query import field_value
 from hadoctor.facts.logs.records import infer_zone, stated_zone, wall_time
-
-# crm report (formerly hb_report), and Pacemaker's crm_report, which pcs and sos run: a folder for
-# each node.
 
 CLUSTER_REPORT_MARKERS = ("sysstats.txt", "RUNNING", "STOPPED")
 """Files that exist only in the folder of a node."""
@@ -128,27 +124,27 @@ def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[fl
     )
     local_time = next(filter(None, map(wall_time, dates)), None)
     file = tree.get(f"{folder}/sysstats.txt")
-    written = file.stat.modified if file and file.stat else 0
+    modified = file.stat.modified if file and file.stat else 0
     match = re.search(r"LOG_END=(\d{10})\b", tree.text(".env"))
     # crm_report's `.env` has the end of the reported period, in seconds since the epoch.
     end = int(match[1]) if match else 0
     zone = stated_zone("", journal)
     if zone is None:
-        zone = infer_zone(local_time, written, end) if local_time else _uptime_zone(file, written)
-    return (local_time - zone if local_time else end or written), zone
+        zone = infer_zone(local_time, modified, end) if local_time else _uptime_zone(file, modified)
+    return (local_time - zone if local_time else end or modified), zone
 
 
-def _uptime_zone(sysstats: File | None, written: float) -> int:
+def _uptime_zone(sysstats: File | None, modified: float) -> int:
     """Returns the time zone by comparing the time of day that `uptime` printed in sysstats.txt with
-    `written`, the modification time of that file. This is for a stopped node, whose other outputs have no
+    the modification time of that file. This is for a stopped node, whose other outputs have no
     date."""
     match = sysstats and re.search(rb" (\d\d):(\d\d):\d\d +up ", sysstats.data)
     if not match:
         return 0
     # Without a date, the difference is only known modulo one day (86400 s). It is taken to be between -11 h
     # (39600 s) and +13 h.
-    ahead = (int(match[1]) * 3600 + int(match[2]) * 60 - written + 39600) % 86400 - 39600
-    return infer_zone(written + ahead, written)
+    ahead = (int(match[1]) * 3600 + int(match[2]) * 60 - modified + 39600) % 86400 - 39600
+    return infer_zone(modified + ahead, modified)
 
 
 def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
@@ -190,12 +186,11 @@ def _apply_diff(text: str, diff: str) -> str:
         elif line[0] != "\\":
             if position >= len(old) or old[position].split() != line[1:].split():
                 return ""
-            new += [old[position]] if line[0] == " " else []
+            if line[0] == " ":
+                new.append(old[position])
             position += 1
     return "\n".join([*new, *old[position:], ""])
 
-
-# sos report: files at their own paths, and the output of commands in sos_commands/PLUGIN.
 
 _OUTPUT_PREFIXES = (
     "corosync-cmapctl_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
@@ -226,8 +221,8 @@ _ALTERNATIVE_LOG_PATHS = {
 }
 
 
-def read_sos(tree: Tree, label: str) -> CollectedNode:
-    """Reads the node in a sos report. `label` has the names of the archive and of its top folder."""
+def read_sos(tree: Tree, archive_and_folder: str) -> CollectedNode:
+    """Reads the node in a sos report. Its names show whether `sos clean` has processed it."""
     outputs = {
         path.partition("/")[2]: tree.text(f"sos_commands/{path}")
         for path in tree.below("sos_commands").paths
@@ -254,10 +249,12 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
     utc = wall_time(outputs.get("date_--utc", "")) or wall_time(
         field_value(status, "Universal time")
     )
-    taken = utc or cluster_report.collected_at or (version_stat.modified if version_stat else 0)
+    collected_at = (
+        utc or cluster_report.collected_at or (version_stat.modified if version_stat else 0)
+    )
     zone = stated_zone(status, journal)
     if zone is None:
-        zone = infer_zone(wall_time(outputs.get("date", "")), taken) or cluster_report.zone
+        zone = infer_zone(wall_time(outputs.get("date", "")), collected_at) or cluster_report.zone
     names = (
         tree.text("proc/sys/kernel/hostname"),
         outputs.get("hostname", ""),
@@ -266,13 +263,13 @@ def read_sos(tree: Tree, label: str) -> CollectedNode:
     node = CollectedNode(
         next(filter(None, names), tree.text("etc/hostname")).strip(),
         "sos report",
-        taken,
+        collected_at,
         zone,
         Tree({**cluster_report.files.files, **moved, **files}),
         {**cluster_report.outputs, **outputs},
         journal,
     )
-    return repair_cleaned_report(node) if is_cleaned(node, label) else node
+    return repair_cleaned_report(node) if is_cleaned(node, archive_and_folder) else node
 
 
 def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
@@ -290,8 +287,6 @@ def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
     # lacks the time before the node was fenced.
     return max(candidates, key=lambda text: (text.count("corosync["), len(text)))
 
-
-# supportconfig: a text file for each topic, with a section for each command or file.
 
 SUPPORTCONFIG_MARKER = "basic-environment.txt"
 _TOPICS = (

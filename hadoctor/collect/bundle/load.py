@@ -46,7 +46,7 @@ _NODE_FOLDER = re.compile(r"/(?:etc|var|usr|sos_commands)/")
 unpacked."""
 _SCHEDULER_INPUT = re.compile(f"/pengine/{SCHEDULER_INPUT_NAME}$")
 _SAVED_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
-_FILES, _LOGS, _TOPICS = (
+_FILES, _LOGS, _SUPPORTCONFIG_FILES = (
     re.compile(f"/(?:{'|'.join(patterns)})$")
     for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, layouts.SUPPORTCONFIG_FILES)
 )
@@ -78,8 +78,8 @@ def load(path: str) -> tuple[Tree, list[str]]:
                 # A single file may hold saved facts. `diagnosis.bundles` looks for those in files that end
                 # with `.json`.
                 kept.files[".json"] = File(file.read(FILE_MAX))
-    kept.count(_max_link_growth(kept.files))
-    return Tree(kept.files | {name: file for _, name, file in kept.inputs}), kept.problems
+    kept.add_size(_max_link_growth(kept.files))
+    return Tree(kept.files | {name: file for _, name, file in kept.scheduler_inputs}), kept.problems
 
 
 class _KeptFiles:
@@ -88,7 +88,7 @@ class _KeptFiles:
     def __init__(self) -> None:
         self.files: dict[str, File] = {}
         self.problems: list[str] = []
-        self.inputs: list[tuple[tuple[float, int, int], str, File]] = []
+        self.scheduler_inputs: list[tuple[tuple[float, int, int], str, File]] = []
         """A heap of the scheduler's inputs, the oldest on top. Each is (sort key, path, file), and the key
         is (modification time, number in the name, order of arrival)."""
         self._order = count()
@@ -109,7 +109,7 @@ class _KeptFiles:
                 if len(name) + len(entry.target) > PATH_MAX:
                     continue
                 if numbered := _SCHEDULER_INPUT.search(f"/{name}"):
-                    self._keep_input(entry, name, int(numbered[1]))
+                    self._keep_scheduler_input(entry, name, int(numbered[1]))
                 elif not name.endswith(SUFFIXES):
                     self._keep(entry, prefix)
                 elif entry.kind == "file" and not _NODE_FOLDER.search(f"/{name}"):
@@ -144,19 +144,21 @@ class _KeptFiles:
         if Alteration.CUT in alterations:
             self.problems.append(f"{entry.name}: {Alteration.CUT.value}")
         if file:
-            self.count(OVERHEAD + len(file.data))
+            self.add_size(OVERHEAD + len(file.data))
             self.files[prefix + entry.name] = file
 
-    def _keep_input(self, entry: ArchiveEntry, name: str, number: int) -> None:
+    def _keep_scheduler_input(self, entry: ArchiveEntry, name: str, number: int) -> None:
         if entry.kind != "file" or entry.size > MIB:
             return
         file = _make_file(entry, b"".join(entry.content))
-        heapq.heappush(self.inputs, ((entry.modified, number, next(self._order)), name, file))
+        heapq.heappush(
+            self.scheduler_inputs, ((entry.modified, number, next(self._order)), name, file)
+        )
         self._inputs_size += OVERHEAD + len(file.data)
         while self._inputs_size > INPUTS_MAX:
-            self._inputs_size -= OVERHEAD + len(heapq.heappop(self.inputs)[2].data)
+            self._inputs_size -= OVERHEAD + len(heapq.heappop(self.scheduler_inputs)[2].data)
 
-    def count(self, size: int) -> None:
+    def add_size(self, size: int) -> None:
         """Adds `size` bytes to the total. Raises UnpackError if that exceeds KEPT_MAX."""
         self._size += size
         if self._size > KEPT_MAX:
@@ -173,7 +175,7 @@ def _read_content(entry: ArchiveEntry, alterations: set[Alteration]) -> bytes | 
     the logs is added to `alterations`."""
     if _LOGS.search(f"/{entry.name}"):
         return condense_log(entry.content, alterations)
-    if not _TOPICS.search(f"/{entry.name}"):
+    if not _SUPPORTCONFIG_FILES.search(f"/{entry.name}"):
         return b"".join(entry.content) if entry.size <= FILE_MAX else None
     data = bytearray()
     for piece in layouts.condense_topic_file(entry.content, alterations):
@@ -191,7 +193,8 @@ def _max_link_growth(files: dict[str, File]) -> int:
     for path, file in files.items():
         name = os.path.basename(path)
         sizes[name] = max(sizes[name], len(file.data))
-        links += [(name, os.path.basename(os.path.normpath(file.link)))] if file.link else []
+        if file.link:
+            links.append((name, os.path.basename(os.path.normpath(file.link))))
     # Each of the LINKS_MAX passes carries the sizes one step further along a chain of links.
     for name, target in links * LINKS_MAX:
         sizes[name] = max(sizes[name], sizes[target])

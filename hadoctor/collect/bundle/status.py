@@ -1,8 +1,7 @@
-"""What crm_mon would show, from the status section of a CIB.
+"""Works out what crm_mon would show, from the status section of a CIB.
 
-Few bundles have crm_mon's XML, and the reading machine may have no Pacemaker or an older one.
-Resources in containers (Pacemaker's own "bundles") are left out.
-"""
+Few bundles have crm_mon's XML, and the reading machine may have no Pacemaker or an older one. Resources
+in containers (Pacemaker's own "bundles") are left out."""
 
 from __future__ import annotations
 
@@ -63,8 +62,9 @@ class CibStatus:
                 )
         self._nodes = {name: self._member_state(name) for name in self._members}
         self._nodes.update({node.name: node for node in self._remote_states()})
-        for name in set(self._nodes_lost_with_resources()) if self._fencing else ():
-            self._nodes[name] = self._nodes[name]._replace(unclean=True)
+        if self._fencing:
+            for name in set(self._nodes_lost_with_resources()):
+                self._nodes[name] = self._nodes[name]._replace(unclean=True)
 
     def membership(self) -> Membership:
         """Returns which of the configured nodes Pacemaker does not see in corosync's membership."""
@@ -130,9 +130,7 @@ class CibStatus:
                 and (score(constraint.get("score") or "") or 0) < 0
             ),
             pending=pending,
-            # These are the failed probes that keep a resource off a node.
             unfit=tuple(failure for _, history in histories for failure in history.failed_probes),
-            # The cluster is still acting, so stopped resources may start next.
             at_work=bool(pending) and not all(resource.active for resource in resources),
             attributes=relevant_attributes(
                 Attribute(node.name, *pair)
@@ -263,7 +261,6 @@ class CibStatus:
             target_role=_meta(resource, "target-role"),
             managed=boolean(_meta(resource, "is-managed")) is not False
             and not any(map(boolean, maintenance)),
-            # This is the kind of the innermost container: group, clone or bundle.
             around=ancestors[-1].kind.replace("master", "clone") if ancestors else "",
             parents=tuple(parent.id for parent in ancestors),
             disabled=any(_meta(parent, "target-role").lower() == "stopped" for parent in ancestors),
@@ -362,8 +359,6 @@ def _is_set(value: str | None) -> bool:
     return value == "online" or parse_unsigned(value) > 0 or bool(boolean(value or ""))
 
 
-# The state of a resource on one node, from its operations in the status section of a CIB.
-
 OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
 _DEGRADED = {190: OK, 191: PROMOTED}
 """The return codes for "running, but degraded", each with the code that Pacemaker treats it as."""
@@ -438,8 +433,8 @@ def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> Res
     monitor = result.task == "monitor"
     probe = monitor and not result.interval
     if probe and result.code in UNFIT_CODES:
-        unfit = Failure(result.resource, "probe", result.node, result.code, result.meaning)
-        return state._replace(role="Stopped", failed_probes=(unfit,))
+        failed_probe = Failure(result.resource, "probe", result.node, result.code, result.meaning)
+        return state._replace(role="Stopped", failed_probes=(failed_probe,))
     good_codes = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
     if result.code not in good_codes or result.status != "complete":
         promoted = result.code in (PROMOTED, FAILED_PROMOTED) or result.task == "promote"

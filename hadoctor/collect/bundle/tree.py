@@ -1,5 +1,4 @@
-"""The files and logs that a tool has collected on one node, in memory and in the same form for all
-tools."""
+"""Holds the files of a bundle in memory. Links are followed only inside the tree."""
 
 from __future__ import annotations
 
@@ -19,8 +18,6 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs import events as log_events
 from hadoctor.facts.logs.catalogue import clues
 from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
-
-# Files in memory. Links are followed only inside the tree.
 
 LINKS_MAX = 16
 
@@ -148,9 +145,8 @@ def command_name(command: str) -> str:
 
 
 def output_names(command: Recorded) -> tuple[str, ...]:
-    """Returns patterns for the names under which bundles have a command's output. `is_plain_text` means that
-    they have only the program's ordinary text, and not the format that the command line asks for; a name
-    derived from that line then does not apply."""
+    """Returns patterns for the names under which bundles have a command's output. If they only have the
+    program's plain text, the name that follows from the command line does not apply."""
     if command.is_plain_text:
         return command.other_names
     return re.escape(command_name(command.line)), *command.other_names
@@ -163,19 +159,17 @@ def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:
     return zip(parts[1::2], parts[2::2], strict=True)
 
 
-# Reports in which `sos clean` has replaced names and addresses. It also damages some of the addresses.
-
 _IPV4 = r"\b\d{1,3}(?:\.\d{1,3}){3}"
 _ADDRESS = rf"{_IPV4}|\b[0-9a-f]{{4}}:[0-9a-f]{{0,4}}:[0-9a-f:]{{0,30}}"
 _WITH_LENGTH = re.compile(rf"({_ADDRESS})/\d{{1,3}}\b")
 _FILES_WITH_ADDRESSES = (CONF_FILE, "etc/hosts", "var/lib/pacemaker/cib/cib.xml")
 
 
-def is_cleaned(node: CollectedNode, label: str) -> bool:
+def is_cleaned(node: CollectedNode, archive_and_folder: str) -> bool:
     """Returns whether `sos clean` has processed a report. Nothing inside the report says so, but the
     replacements follow a pattern."""
     text = node.files.text("etc/hosts") + node.files.text(CONF_FILE)
-    if "-obfuscated" in label or "obfuscateddomain" in text:
+    if "-obfuscated" in archive_and_folder or "obfuscateddomain" in text:
         return True
     addresses = node.output("ip_-d_address") or text
     # `sos clean` names hosts host0, host1 …, and takes the new networks from 100.0.0.0, 101.0.0.0 and so
@@ -214,8 +208,6 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
     }
     return node._replace(files=Tree({**kept, **files}), outputs=outputs, is_obfuscated=True)
 
-
-# The logs in a bundle, which are text in several formats.
 
 SEARCHED_MAX = 32 * MIB
 """Maximum number of bytes to search at the end of a log."""

@@ -13,10 +13,10 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Any, TypeVar
 
-from hadoctor.collect.bundle import tree
 from hadoctor.collect.bundle.tree import (
     NOT_COLLECTED,
     CollectedNode,
+    cluster_records,
     command_name,
     output_names,
     sections,
@@ -104,7 +104,7 @@ class BundleWorld(DirectWorld):
             raise OSError(f"{path}: {error}") from error
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        """Returns Unknown, because `tree.logged_events` reads the logs of a bundle in full instead."""
+        """Returns Unknown, because `logged_events` reads the logs of a bundle in full instead."""
         return NOT_COLLECTED
 
     def stat(self, path: str) -> FileStat | Unknown:
@@ -218,13 +218,11 @@ class BundleWorld(DirectWorld):
         if not pid or not node.journal:
             return NOT_COLLECTED
         # Selects the lines that contain `[PID]: `, with 0 lines of context before each.
-        records = tree.cluster_records(node, node.journal, {f"[{pid}]: ": 0})
+        records = cluster_records(node, node.journal, {f"[{pid}]: ": 0})
         return LogExcerpt(
             tuple(record for record in records if record.pid == pid)[-max_lines:], node.zone
         )
 
-
-# SBD disks and the history of fencing.
 
 FENCE_EVENT_PATTERN = (
     r"(reboot|turning off|off|unfencing|turning on|on) of (\S+)(?: by (\S+))?(?: for (\S+))?"
@@ -308,8 +306,6 @@ def recorded_fence_history(node: CollectedNode, logged: Sequence[Event]) -> Fenc
     return FenceHistory(tuple(reversed(latest.values()))) if events else NOT_COLLECTED
 
 
-# Processes, packages, disks and memory.
-
 _SIZE = re.compile(r"(\d{1,18}(?:\.\d+)?)([KMGTP]?)")
 _MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
 
@@ -392,8 +388,6 @@ def memory(node: CollectedNode) -> Memory | None:
     )
 
 
-# Addresses and routes.
-
 _INTERFACE_LINE = re.compile(r"(\d+): ([^\s:@]+)(?:@[^\s:]+)?: <([^>]*)>")
 _STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
 
@@ -470,7 +464,6 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     best = max(candidates, key=lambda pair: pair[0])[1]
     if best.rejecting_type:
         return CommandResult(2, "", f"RTNETLINK answers: {REJECTING_TYPES[best.rejecting_type]}")
-    # `PlainOutput` tells the probe that this is ordinary text, and not the JSON that it has asked for.
     return PlainOutput(0, best.line, "") if best.interface else None
 
 
@@ -505,7 +498,9 @@ class RecordedUnits:
         """Yields the main processes of the services, for a bundle without the output of ps."""
         # Yields nothing unless the unit of corosync was recorded. `BundleWorld` then reports the processes
         # as unknown, instead of corosync as stopped.
-        for unit in self._loaded.values() if "corosync.service" in self._loaded else ():
+        if "corosync.service" not in self._loaded:
+            return
+        for unit in self._loaded.values():
             path = unit.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
             if pid := parse_unsigned(unit.get("MainPID")):
                 yield ProcessInfo(path.rpartition("/")[2][:PROCESS_NAME_MAX], pid, (path,))

@@ -1,11 +1,19 @@
 """Reads what the user passes, and turns it into facts.
 
 * `files` is the entry point for files, folders and standard input.
-* `folders` chooses the files in a folder, and `certainty` says how far each can be taken at face value.
-* `language` reads an input and identifies its notation; `foreign` recognises wrong inputs.
-* `archive` unpacks archives and compressed files.
-* `restore` and `altered` undo what copying has done to a text.
-* `embedded` extracts configurations from scripts, documents and playbooks.
-* `templates` reads a text with placeholders.
-* `configuration` reads a text in a known notation, using `corosync` or `pacemaker`.
-* `snapshot` holds everything known about one node, and saves and loads it."""
+* `folder_search` walks through a folder, `classify` chooses its files, and `counting` says whose
+  findings affect the exit code.
+* `file_content` reads the bytes, within `size_limits`. `unpack` decompresses them, with `archive` and
+  `compression`.
+* `notations` identifies the notation of a text, with `pcs_output`; `unsupported` recognises wrong
+  inputs.
+* `restore`, `restore_lines` and `look_alikes` undo what copying has done to a text, and
+  `alteration_finding` reports it.
+* `certainty` says how far a file can be taken at face value, with `unknown_text` and `local_files`.
+* `embedded/` extracts configurations from scripts, documents and playbooks.
+* `templates/` reads a text with placeholders.
+* `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
+  `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is
+  incomplete.
+* `snapshot` holds everything known about one node. `node_subjects` prepares it for the rules,
+  `snapshot_secrets` masks it, and `saved_facts` saves and loads it."""

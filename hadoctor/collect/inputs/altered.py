@@ -1,4 +1,4 @@
-"""Facts from a text that was altered by copying or editing: one finding names the alteration, and the rules
+"""Reports that a text was altered by copying or editing. One finding names the alteration, and the rules
 check the restored text."""
 
 from __future__ import annotations
@@ -55,41 +55,40 @@ def is_rejected_by_corosync(source: Source, target: Target) -> bool:
 
 
 def with_alteration_finding(
-    subject: Subject, file: Source, alterations: tuple[Alteration, ...], characters: str = ""
+    subject: Subject, file: Source, alterations: tuple[Alteration, ...], look_alike_names: str = ""
 ) -> Subject:
     """Returns `subject` with a finding that says how `file` was altered.
 
     `subject` was read from the restored text, so the only edit that fits the file is the one that restores
-    it. `characters` names the look-alike characters that were replaced."""
+    it."""
     assert subject.source is not None
     kind, restored = subject.input.kind, subject.source
     harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.breaks(kind)]
-    if not harmful and not characters:
+    if not harmful and not look_alike_names:
         return subject._replace(allows_edit=allow_no_edit)
     # The automatic fix replaces the whole file, so it is not offered if the subject restricts its edits,
     # as a script does. A guided fix has no edits, and only tells the user what to do.
     if _NEEDS_MANUAL_FIX.intersection(harmful) or subject.allows_edit is not None:
         fix = guided("use the original file, or restore its plain text")
-    elif advice := _manual_fix_advice(file, restored, harmful, characters):
+    elif advice := _manual_fix_advice(file, restored, harmful, look_alike_names):
         fix = guided(advice)
     else:
         title = _FIX_TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, restored.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
-    # `rejects` is the beginning of a sentence, such as "pcs rejects".
     why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
     if Alteration.CUT in harmful:
         why = "the ends of these lines are missing"
     finding = Finding(
-        "; ".join(filter(None, (*(alteration.value for alteration in harmful), characters))),
-        _first_difference(file, restored, shown=Alteration.PROMPT in harmful[:1]),
+        "; ".join(filter(None, (*(alteration.value for alteration in harmful), look_alike_names))),
+        _first_difference(file, restored, in_original=Alteration.PROMPT in harmful[:1]),
         why=f"{why}; the other findings are about the restored text",
         # How much Pacemaker reads of invalid XML depends on its release.
         blocks=None if kind == CIB else Blocks.LOAD,
         severity=Severity.ERROR,
         fix=fix,
     )
-    only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not characters
+    only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not look_alike_names
     pacemaker_file = subject.facts.get(PacemakerFile)
     # The finding is reported by a rule: for a corosync.conf by COR003 ("lines") or COR019 ("bytes"), and
     # for a Pacemaker configuration by PCM001 or PCM007.
@@ -114,14 +113,14 @@ def with_alteration_finding(
 
 
 def _manual_fix_advice(
-    file: Source, text: Source, harmful: list[Alteration], characters: str
+    file: Source, text: Source, harmful: list[Alteration], look_alike_names: str
 ) -> str:
     """Returns what to do by hand if `text`, the restored form of `file`, may be wrong; empty if it is
     certain."""
     # `cat -A` prints each byte above 127 as `M-` and another character.
     if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
         return "use the original file: cat -A has rewritten characters that are not ASCII"
-    if not characters:
+    if not look_alike_names:
         return ""
     original = restore(file.data).text if harmful else file.text
     if original.count(SOFT_HYPHEN) > text.text.count(SOFT_HYPHEN):
@@ -137,17 +136,16 @@ def _manual_fix_advice(
     return ""
 
 
-def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
+def _first_difference(file: Source, text: Source, *, in_original: bool) -> Span:
     """Returns the first place where the restored `text` differs from `file`.
 
     The place is normally in the restored text: a report quotes its line, and might not recognise a secret
-    in an altered one. With `shown`, it is in the file itself, so that the report can quote a copied
-    prompt."""
+    in an altered one. With `in_original`, the report can quote a copied prompt."""
     pairs = enumerate(zip(file.data, text.data, strict=False))
     at = next(
         (offset for offset, (old, new) in pairs if old != new), min(len(file.data), len(text.data))
     )
-    return (file if shown else text).span(at, at)
+    return (file if in_original else text).span(at, at)
 
 
 def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes, str]:
@@ -199,8 +197,6 @@ def _count_crm_errors(data: bytes, targets: Targets) -> int:
         # The size stands for a very high count, so that this text is not preferred.
         return len(data)
 
-
-# Replacing the look-alikes of ASCII characters in a configuration.
 
 SOFT_HYPHEN = "\xc2\xad"
 _SPACE = r"(?:\xc2\xa0|\xe2\x80[\x80-\x8a\xaf]|\xe3\x80\x80)"

@@ -1,5 +1,4 @@
-"""Reads untrusted compressed files and tar and zip archives in one pass. Nothing is written, and no link is
-followed."""
+"""Reads untrusted tar and zip archives in one pass. Nothing is written, and no link is followed."""
 
 from __future__ import annotations
 
@@ -16,8 +15,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from itertools import chain, islice
 from typing import IO, Any, NamedTuple, cast
-
-# Decompresses untrusted data as a stream, with limits that stop decompression bombs.
 
 MIB = 1024 * 1024
 CHUNK = 256 * 1024
@@ -68,7 +65,7 @@ def _is_zipped_file(data: bytes) -> bool:
 
 def _zipped_files(data: bytes) -> Iterator[ArchiveEntry]:
     """Yields the files in a zip archive, without the metadata that macOS adds."""
-    for entry in _zip_entries(io.BytesIO(data), UnpackBudget(len(data))):
+    for entry in zip_entries(io.BytesIO(data), UnpackBudget(len(data))):
         if entry.kind == "file" and not entry.name.startswith("__MACOSX/"):
             yield entry
 
@@ -188,7 +185,7 @@ def entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
     it."""
     zipped = file.read(len(ZIP_MAGIC)) == ZIP_MAGIC
     file.seek(0)
-    return _zip_entries(file, budget) if zipped else tar_entries(chunks(file.read), budget)
+    return zip_entries(file, budget) if zipped else tar_entries(chunks(file.read), budget)
 
 
 def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
@@ -221,7 +218,7 @@ def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[Archi
                     name, kind, size, stream.take(size), info.linkname, *access, modified
                 )
             # HEADER_MAX applies to each entry anew.
-            stream.header = 0
+            stream.header_bytes_read = 0
 
 
 def folder_entries(top: str) -> Iterator[ArchiveEntry]:
@@ -295,10 +292,9 @@ class _ForwardOnlyFile:
 
     def __init__(self, source: Iterator[bytes]) -> None:
         self._source = source
-        # `_buffer` has the rest of the last chunk. `header` counts the bytes that tarfile has read for the
-        # current entry.
+        # The buffer has the rest of the last chunk.
         self._buffer = io.BytesIO()
-        self._position = self.header = 0
+        self._position = self.header_bytes_read = 0
 
     def tell(self) -> int:
         return self._position
@@ -308,8 +304,8 @@ class _ForwardOnlyFile:
             pass
 
     def read(self, size: int) -> bytes:
-        self.header += size
-        if self.header > HEADER_MAX:
+        self.header_bytes_read += size
+        if self.header_bytes_read > HEADER_MAX:
             raise UnpackError(f"a header in the archive is larger than {HEADER_MAX // 1024} KiB")
         return b"".join(self.take(size))
 
@@ -344,7 +340,7 @@ class _ReadLimitedFile:
         return self._file.read(size)
 
 
-def _zip_entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
+def zip_entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
     with _reporting_damage(), zipfile.ZipFile(cast("Any", _ReadLimitedFile(file))) as archive:
         for info in archive.infolist():
             budget.admit(info.file_size)
@@ -372,8 +368,6 @@ def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[by
     with _reporting_damage(), archive.open(info) as member:
         yield from chunks(member.read)
 
-
-# Configurations in compressed files, and in the archives of `pcs config backup`.
 
 ARCHIVE_MESSAGE = "an archive; if it is a support bundle, run: hadoctor diagnose FILE"
 _BACKUP_FILES = ("corosync.conf", "cib.xml")

@@ -1,7 +1,6 @@
-"""Decides how certain an input is, and marks the text in it that is not meant for the real program.
+"""Decides how far an input can be taken at face value: as a whole configuration, a fragment or an example.
 
-Both happen before the text is parsed. `templates` treats the marked text like any placeholder, and
-`engine/run.py` weighs the findings by the level of their input."""
+This happens before the text is parsed. The engine weighs the findings by the level of their input."""
 
 from __future__ import annotations
 
@@ -56,9 +55,9 @@ def _is_notes(file: Source, kind: str) -> bool:
         return re.search(_LINE_WITHOUT_COMMAND, file.text) is not None
     if kind != CRM:
         return False
-    lines = map(decode_for_display, re.findall(_LOGICAL_LINE.encode(), file.data))
+    lines = map(decode_for_display, re.findall(LOGICAL_LINE.encode(), file.data))
     has_label = re.search(r"(?im)^\W*(?:wrong|incorrect)\b", file.text) is not None
-    return has_label or any(not _begins_like_crm(line) or _remark(line) for line in lines)
+    return has_label or any(not begins_like_crm(line) or has_annotation(line) for line in lines)
 
 
 def _is_spare(path: str, kind: str, search_root: str) -> bool:
@@ -73,10 +72,8 @@ def _is_spare(path: str, kind: str, search_root: str) -> bool:
     return any(COPY_NAME.search(f".{folder}") for folder in parents)
 
 
-# Unknown text that has none of the usual forms of a placeholder.
-
 Range = tuple[int, int]
-_LOGICAL_LINE = r"(?m)^[ \t]*([^\s#](?:\\[ \t\r]*\n|[^\r\n])*)"
+LOGICAL_LINE = r"(?m)^[ \t]*([^\s#](?:\\[ \t\r]*\n|[^\r\n])*)"
 """Group 1 is a line that is no comment, with its continuation lines."""
 _MAX_LINE_LENGTH = 2000
 _SETTING = r"""(?<![\w-])([\w-]{1,80})(?:=|:[ \t]+)["']?([\w./|-]{1,80})(?![^\s"'])"""
@@ -97,8 +94,8 @@ _MARKUP = (
 """Remains of HTML or Markdown, the variables of other languages, and an agent as the manual writes it."""
 _QUOTED = r""""[^"]*"|'[^']*'|\{\{.*?\}\}|\{%.*?%\}|<[\w<][^<>]*>|(?:^|\s)#.*"""
 """Quoted strings, placeholders and comments, which may contain anything."""
-_REMARK = r"\s(?://|<-+|<=+|-+>)\s*\w|\s\(\w+ [^()=]*\)|[^\W\0-\x7f]|[←-⇿　-〿！-￯]"
-"""A remark in a line: after `//` or an arrow, in parentheses, or in letters or symbols outside ASCII."""
+_ANNOTATION = r"\s(?://|<-+|<=+|-+>)\s*\w|\s\(\w+ [^()=]*\)|[^\W\0-\x7f]|[←-⇿　-〿！-￯]"
+"""An annotation in a line: after `//` or an arrow, in parentheses, or in letters or symbols outside ASCII."""
 _ERROR_OUTPUT = r"\s*(?:Error|ERROR|usage): "
 _LABELLED_AS_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
 _CONTINUATION = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
@@ -129,7 +126,7 @@ def unknown_text(
     if certainty is not Certainty.WHOLE and kind != CIB:
         ranges += _sample_values(source, kind)
         ranges += _foreign_lines(source, kind, certainty)
-        ranges += _temporary_fencing(source, certainty, search_root)
+        ranges += _temporarily_disabled_fencing(source, certainty, search_root)
     separate: list[Range] = []
     for start, end in sorted(ranges, key=lambda bounds: (bounds[0], -bounds[1])):
         if not separate or start >= separate[-1][1]:
@@ -159,7 +156,7 @@ def _foreign_lines(source: Source, kind: str, certainty: Certainty) -> Iterator[
     blank = "|".join(("(?!)", *(rf"\$\{{?{name}\b" for name, _ in blank_variables[:100])))
     is_document = source.name.lower().endswith(embedded.DOCUMENTS)
     is_example = certainty is Certainty.EXAMPLE
-    for line in re.finditer(_LOGICAL_LINE, source.text):
+    for line in re.finditer(LOGICAL_LINE, source.text):
         at = origin(source.span(*line.span(1)))
         written = " ".join(_line(at, n) for n in range(min(at.last.line - at.line + 1, 50)))
         # The reader of a document has removed the markup that belongs to it.
@@ -178,12 +175,12 @@ def _foreign_lines(source: Source, kind: str, certainty: Certainty) -> Iterator[
 
 
 def _is_not_for_running(statement: str, written: str, at: Span, kind: str) -> object:
-    """Returns whether a line of an example is prose, has a remark in it, is shown as a mistake, or was
+    """Returns whether a line of an example is prose, has an annotation, is shown as a mistake, or was
     wrapped without a backslash. `written` is the line in the file, and `at` its place there."""
     following = _line(at, at.last.line - at.line + 1)
     is_command = re.search(r"\b(?:pcs|crm)[ (]", statement)
     return (
-        _remark(written)
+        has_annotation(written)
         or re.match(_ERROR_OUTPUT, following)
         or re.match(_LABELLED_AS_WRONG, _line(at, -1))
         or (kind == PCS and re.match(_CONTINUATION, following))
@@ -191,12 +188,12 @@ def _is_not_for_running(statement: str, written: str, at: Span, kind: str) -> ob
     )
 
 
-def _remark(line: str) -> object:
+def has_annotation(line: str) -> object:
     command = re.search(r"\b(?:crm\(.*?#|pcs |crm )(.*)", line)
-    return re.search(_REMARK, re.sub(_QUOTED, "", command[1] if command else line))
+    return re.search(_ANNOTATION, re.sub(_QUOTED, "", command[1] if command else line))
 
 
-def _begins_like_crm(line: str) -> bool:
+def begins_like_crm(line: str) -> bool:
     """Returns whether a line begins like a statement or a command of the crm shell, perhaps misspelt."""
     from hadoctor.model.crm.session import COMMANDS, KEYWORDS
 
@@ -213,7 +210,7 @@ def _is_crm_statement(statement: str, at: Span) -> bool:
     and many programs print `node`. So the rest of its paragraph has to agree."""
     if re.fullmatch(_SESSION_WORD, statement):
         return True
-    if not _begins_like_crm(statement):
+    if not begins_like_crm(statement):
         return False
     lines = [_line(at)]
     for step in (-1, 1):
@@ -225,8 +222,8 @@ def _is_crm_statement(statement: str, at: Span) -> bool:
     if NOTATIONS[CRM].detect(text) or re.search(r"\bcrm\b|\bocf:|\binf:", text):
         return True
     return all(
-        " " in line and _begins_like_crm(line) and not re.search(r"\w[,.](?:\s|$)", line)
-        for line in re.findall(_LOGICAL_LINE, text)
+        " " in line and begins_like_crm(line) and not re.search(r"\w[,.](?:\s|$)", line)
+        for line in re.findall(LOGICAL_LINE, text)
         if not re.fullmatch(_SESSION_WORD, line)
     )
 
@@ -259,7 +256,7 @@ def _replaced_words(source: Source, search_root: str) -> Iterator[Range]:
         yield from (match.span() for match in re.finditer(pattern, source.text) if match[1])
 
 
-def _temporary_fencing(
+def _temporarily_disabled_fencing(
     source: Source, certainty: Certainty, search_root: str | None
 ) -> Iterator[Range]:
     """Yields the value with which the commands leave fencing off, if other steps turn it on. Setups turn it

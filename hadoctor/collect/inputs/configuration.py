@@ -1,4 +1,4 @@
-"""Facts from one text whose notation, such as corosync.conf, crm text or CIB XML, is known."""
+"""Turns one text whose notation is known, such as corosync.conf, crm text or CIB XML, into facts."""
 
 from __future__ import annotations
 
@@ -47,23 +47,24 @@ def read_configuration(
     name: str,
     recognised: Recognised,
     targets: Targets,
-    beside: str | None,
+    companion_folder: str | None,
     search_root: str | None = None,
 ) -> Subject | Input:
     """Returns the subject for a recognised text, or an Input with the reason why it cannot be checked.
-    `beside` is the folder with the other files that belong to it, and `search_root` the one in which a search
-    has found it."""
+    `companion_folder` has the other files that belong to it, and `search_root` is the folder in which a
+    search has found it."""
     if recognised.kind not in NOTATIONS:
         return Input(
             name, recognised.kind or "unknown", recognised.why or "not a single configuration"
         )
-    # A typeset text has look-alikes of ASCII characters, such as typographic quotes.
-    typeset = may_be_typeset(recognised) and not embedded.has_markup(Source(name, recognised.data))
-    if recognised.alterations or typeset:
-        subject = _read_restored(name, recognised, targets, beside, search_root)
+    has_look_alikes = may_be_typeset(recognised) and not embedded.has_markup(
+        Source(name, recognised.data)
+    )
+    if recognised.alterations or has_look_alikes:
+        subject = _read_restored(name, recognised, targets, companion_folder, search_root)
     else:
         subject = _read_with_parts(
-            Source(name, recognised.data), recognised.kind, targets, beside, search_root
+            Source(name, recognised.data), recognised.kind, targets, companion_folder, search_root
         )
     if isinstance(subject, Input) or subject.source is None:
         return subject
@@ -83,15 +84,13 @@ def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
     )
     if isinstance(subject, Input) or subject.source is None or not may_be_blanked(source.data):
         return subject
-    from hadoctor.collect.inputs import templates
+    from hadoctor.collect.inputs.templates import subject_of_template
 
     def read(text: Source) -> Subject | Input:
         return _read_plain(text, subject.input.kind, targets, None)
 
     # `subject.source` is the restored text, or the commands that were found in it.
-    template = templates.subject_of_template(
-        subject.source, subject.input.kind, targets, read, pasted=True
-    )
+    template = subject_of_template(subject.source, subject.input.kind, targets, read, pasted=True)
     if isinstance(template, Subject):
         return template._replace(parts=subject.parts)
     return subject
@@ -118,39 +117,55 @@ def may_be_blanked(data: bytes) -> bool:
 
 
 def _read_restored(
-    name: str, recognised: Recognised, targets: Targets, beside: str | None, search_root: str | None
+    name: str,
+    recognised: Recognised,
+    targets: Targets,
+    companion_folder: str | None,
+    search_root: str | None,
 ) -> Subject | Input:
     """Reads a text that was altered by copying, after restoring it."""
-    from hadoctor.collect.inputs import altered
+    from hadoctor.collect.inputs.altered import (
+        is_rejected_by_corosync,
+        with_alteration_finding,
+        without_look_alikes,
+    )
 
-    file, data, characters = Source(name, recognised.data), recognised.restored, ""
+    file, data, look_alike_names = Source(name, recognised.data), recognised.restored, ""
     if recognised.kind == CONF:
         if why := too_large(CONF, recognised.data):
             return Input(name, CONF, why)
         # Text that corosync accepts is checked as it is, even if it looks altered.
-        if not altered.is_rejected_by_corosync(file, targets.corosync):
-            return _read_with_parts(file, CONF, targets, beside, search_root)
+        if not is_rejected_by_corosync(file, targets.corosync):
+            return _read_with_parts(file, CONF, targets, companion_folder, search_root)
     if not data.isascii():
-        data, characters = altered.without_look_alikes(data, recognised.kind, targets)
-    subject = _read_with_parts(Source(name, data), recognised.kind, targets, beside, search_root)
+        data, look_alike_names = without_look_alikes(data, recognised.kind, targets)
+    subject = _read_with_parts(
+        Source(name, data), recognised.kind, targets, companion_folder, search_root
+    )
     if isinstance(subject, Input) or data == recognised.data:
         return subject
     template = subject.facts.get(Template)
     if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
-        # `rendered` means that only the text made from the template is ever loaded. The tags of a template
-        # language may look like alterations, and placeholders are the first thing to fix. So the finding
-        # about the alteration is left out.
+        # The tags of a template language may look like alterations, and placeholders are the first thing to
+        # fix. So the finding about the alteration is left out.
         return subject
-    subject = altered.with_alteration_finding(subject, file, recognised.alterations, characters)
-    known = subject.facts.get(PacemakerFile)
+    subject = with_alteration_finding(subject, file, recognised.alterations, look_alike_names)
+    pacemaker_file = subject.facts.get(PacemakerFile)
     is_broken = embedded.is_script(file) and _BREAK_A_SCRIPT.intersection(recognised.alterations)
     # In a script, the finding about the alteration becomes one of the reasons why a shell cannot run it.
-    if is_broken and isinstance(known, PacemakerFile) and known.copy_or_template_finding:
-        known = known._replace(
+    if (
+        is_broken
+        and isinstance(pacemaker_file, PacemakerFile)
+        and pacemaker_file.copy_or_template_finding
+    ):
+        pacemaker_file = pacemaker_file._replace(
             copy_or_template_finding=None,
-            shell_syntax_findings=(known.copy_or_template_finding, *known.shell_syntax_findings),
+            shell_syntax_findings=(
+                pacemaker_file.copy_or_template_finding,
+                *pacemaker_file.shell_syntax_findings,
+            ),
         )
-        return subject._replace(facts=subject.facts.with_({PacemakerFile: known}))
+        return subject._replace(facts=subject.facts.with_({PacemakerFile: pacemaker_file}))
     return subject
 
 
@@ -165,7 +180,11 @@ def _with_damage(subject: Subject, damage: tuple[Finding, ...]) -> Subject:
 
 
 def _read_with_parts(
-    source: Source, kind: str, targets: Targets, beside: str | None, search_root: str | None
+    source: Source,
+    kind: str,
+    targets: Targets,
+    companion_folder: str | None,
+    search_root: str | None,
 ) -> Subject | Input:
     """Returns the first configuration in a text, with the others as its parts."""
     try:
@@ -175,7 +194,10 @@ def _read_with_parts(
     certainty = certainty_of(source, kind, search_root)
     subjects = [
         _read_embedded(
-            part, targets, beside, unknown_text(part.source, part.kind, certainty, search_root)
+            part,
+            targets,
+            companion_folder,
+            unknown_text(part.source, part.kind, certainty, search_root),
         )
         for part in parts
     ]
@@ -203,7 +225,9 @@ def _read_with_parts(
 
         first = as_partial(first, hides_statements=True)
         members = [first._replace(excerpt=kind == CONF, allows_edit=allow_no_edit)]
-    reread = partial(_read_with_parts, source, kind, beside=beside, search_root=search_root)
+    reread = partial(
+        _read_with_parts, source, kind, companion_folder=companion_folder, search_root=search_root
+    )
     first, *rest = (
         member._replace(
             certainty=certainty,
@@ -216,17 +240,22 @@ def _read_with_parts(
 
 
 def _read_embedded(
-    part: EmbeddedPart, targets: Targets, beside: str | None, unknown: list[tuple[int, int]]
+    part: EmbeddedPart,
+    targets: Targets,
+    companion_folder: str | None,
+    unknown_ranges: list[tuple[int, int]],
 ) -> Subject | Input:
-    """Reads one configuration in a file, and adds what the text around it provides: the `hadoctor:` comments
-    ("remarks"), its alternatives, and whether it is an excerpt."""
-    subject = _read_part(part.source, part.kind, targets, None if part.example else beside, unknown)
+    """Reads one configuration in a file, and adds what the text around it provides: the `hadoctor:` comments,
+    its alternatives, and whether it is an excerpt."""
+    subject = _read_part(
+        part.source, part.kind, targets, None if part.example else companion_folder, unknown_ranges
+    )
     if isinstance(subject, Input):
         return subject
     subject = _with_damage(subject, part.shell_syntax_findings)
     if not (part.alternatives or part.example or part.remarks):
         return subject
-    # `example` is set for a configuration that a document shows. Later steps of the guide may add to it.
+    # Later steps of a guide may add to a configuration that it shows.
     if part.example and part.kind != CONF:
         from hadoctor.collect.inputs.pacemaker import as_partial
 
@@ -243,39 +272,46 @@ def _read_embedded(
 
 
 def _read_part(
-    source: Source, kind: str, targets: Targets, beside: str | None, unknown: list[tuple[int, int]]
+    source: Source,
+    kind: str,
+    targets: Targets,
+    companion_folder: str | None,
+    unknown_ranges: list[tuple[int, int]],
 ) -> Subject | Input:
-    """Reads one configuration, as a template if it has placeholders or ranges of `unknown` text."""
+    """Reads one configuration, as a template if it has placeholders or other unknown text."""
 
     def read(text: Source) -> Subject | Input:
-        return _read_plain(text, kind, targets, beside)
+        return _read_plain(text, kind, targets, companion_folder)
 
     template = None
     if (
-        unknown
+        unknown_ranges
         or may_have_placeholders(source.data, kind)
         or (not NOTATIONS[kind].output and may_be_blanked(source.data))
     ):
-        from hadoctor.collect.inputs import templates
+        from hadoctor.collect.inputs.templates import subject_of_template
 
-        template = templates.subject_of_template(source, kind, targets, read, unknown)
+        template = subject_of_template(source, kind, targets, read, unknown_ranges)
     subject = template or read(source)
-    # In a template or an extracted text, the `hadoctor:` comments (remarks) must be moved to their places in
-    # the user's file. `source.file` is `source` itself unless the text was extracted.
-    if isinstance(subject, Input) or (source.file is source and not template):
+    # In a template or an extracted text, the `hadoctor:` comments must be moved to their places in the
+    # user's file.
+    is_extracted = source.file is not source
+    if isinstance(subject, Input) or not (is_extracted or template):
         return subject
     from hadoctor.syntax.derived import relocate_remark
 
     return subject._replace(remarks=tuple(dict.fromkeys(map(relocate_remark, subject.remarks))))
 
 
-def _read_plain(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
-    """Reads one configuration without placeholders, together with the files in the folder `beside`."""
+def _read_plain(
+    source: Source, kind: str, targets: Targets, companion_folder: str | None
+) -> Subject | Input:
+    """Reads one configuration without placeholders, together with the files in `companion_folder`."""
     if kind == CONF:
         from hadoctor.collect.inputs import corosync
 
         # An authkey or hosts file next to a file with another name may belong to something else.
-        conf_folder = beside if os.path.basename(source.name).startswith(CONF) else None
+        conf_folder = companion_folder if os.path.basename(source.name).startswith(CONF) else None
         conf = corosync.subject(source, targets.corosync, conf_folder)
         # A chosen distribution means a planned upgrade. Only then is the CIB read, for the node names that
         # COR024 proposes to add.
@@ -287,12 +323,12 @@ def _read_plain(source: Source, kind: str, targets: Targets, beside: str | None)
     from hadoctor.collect.inputs import pacemaker
 
     subject = pacemaker.pacemaker_subject(source, kind, targets)
-    return subject if beside is None else _with_folder_facts(subject, beside)
+    return subject if companion_folder is None else _with_folder_facts(subject, companion_folder)
 
 
 def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input:
     """Returns a Pacemaker subject with the facts that depend on its folder, such as the SBD settings."""
-    from hadoctor.collect.inputs import corosync
+    from hadoctor.collect.inputs.corosync import sbd_beside
 
     if isinstance(subject, Input):
         return subject
@@ -300,7 +336,7 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
         from hadoctor.collect.inputs.pacemaker import partial_if_continued
 
         subject = partial_if_continued(subject, folder)
-    known = corosync.sbd_beside(folder)
+    known = sbd_beside(folder)
     if subject.source is not None and mentions_secret(subject.source.data):
         from hadoctor.collect.inputs.corosync import would_git_add
         from hadoctor.facts.kinds import SecretsFile

@@ -1,4 +1,4 @@
-"""Facts from a corosync.conf and the files next to it, and from files in uidgid.d."""
+"""Turns a corosync.conf, or a file in uidgid.d, into facts."""
 
 from __future__ import annotations
 
@@ -33,9 +33,8 @@ _AGAINST_PCS_DEFAULTS = ("COR024", "NET008", "TOT015")
 and a single link. They are not reported for a file that pcs writes."""
 
 
-def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
-    """Returns the facts of a corosync.conf. `beside` is the folder with the other files that belong to
-    it."""
+def subject(source: Source, target: Target, companion_folder: str | None = None) -> Subject:
+    """Returns the facts of a corosync.conf. `companion_folder` has the other files that belong to it."""
     document = parse(source, target)
     known: dict[type, object] = {**MISSING_FILES, CorosyncFile: CorosyncFile(document, target)}
     # If braces do not match, it is uncertain which section has which option. The rules that need a
@@ -43,14 +42,14 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
     if document.has_balanced_braces:
         corosync = Corosync(document, target)
         known[CorosyncFile] = known[Corosync] = corosync
-    if beside is not None:
-        known.update(companions_beside(beside, target))
-    # The second argument has the kinds of facts that do not apply to such a file.
-    facts = Facts(known, frozenset((UidgidFile,)))
+    if companion_folder is not None:
+        known.update(companions_beside(companion_folder, target))
+    inapplicable = frozenset((UidgidFile,))
+    facts = Facts(known, inapplicable)
     return Subject(
         Input(source.name, "corosync.conf"),
         facts,
-        beside,
+        companion_folder,
         source=source,
         remarks=corosync_remarks(document),
     )
@@ -84,10 +83,6 @@ def uidgid(source: Source, target: Target) -> Subject:
     inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *companions))
     facts = Facts({UidgidFile: UidgidFile(document)}, inapplicable)
     return Subject(Input(source.name, "uidgid.d"), facts, remarks=corosync_remarks(document))
-
-
-# The files next to a corosync.conf: authkey, service.d, hosts, ip-addr.json, the old defaults file
-# and the SBD settings.
 
 
 def companions_beside(folder: str, target: Target) -> dict[type, object]:
@@ -141,7 +136,6 @@ ENCRYPTED_PREFIXES = (
 
 def _read_authkey(path: str) -> AuthkeyFile:
     """Returns the facts of a key file. Its first bytes show whether it is encrypted; they are not kept."""
-
     try:
         size = os.path.getsize(path)
         with open(path, "rb") as stream:
@@ -184,8 +178,6 @@ def _current_folder_name() -> str:
         return ""
 
 
-# The SBD settings, which are also read next to a Pacemaker configuration.
-
 SETTINGS_FOLDERS = ("default", "sysconfig")
 """The folders in /etc in which distributions keep the environment files of services. They repeat
 `Distribution.settings` so that a plain `check` need not import that table; a test compares them."""
@@ -210,9 +202,6 @@ def sbd_beside(folder: str) -> dict[type, object]:
             return {SbdFile: SbdFile(read_sbd_config(Source(path, data)))}
     return {}
 
-
-# Whether a file is in a Git working tree that would add it. Only looks at files; git itself is
-# never run.
 
 _MAX_IGNORE_FILE_SIZE = 256 * 1024
 """Larger ignore files are not evaluated."""

@@ -1,8 +1,7 @@
-"""Facts from files, folders and standard input.
+"""Turns the files, folders and standard input that the user names into facts.
 
-A `Subject` is an input with its facts. A bare `Input` stands for one that could not be read, and has the
-reason. A file "counts" if its findings affect the exit code; some kinds of files in a folder, such as
-documents, count only with `--count`."""
+The result for each input is a `Subject` with its facts, or a bare `Input` with the reason why it could
+not be read."""
 
 from __future__ import annotations
 
@@ -11,16 +10,21 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 
-from hadoctor.collect.inputs import folders
 from hadoctor.collect.inputs.configuration import read_configuration
 from hadoctor.collect.inputs.embedded import has_markup, is_script
 from hadoctor.collect.inputs.folders import (
+    CONFIGURATIONS,
+    COUNTED_IF_ALONE,
+    SCRIPTS,
+    TEMPLATE_FILES,
     ChosenFile,
     SearchOptions,
     Unread,
     classify_file,
+    notations,
     skip_reason,
     tracked_files,
+    uncounted_notations,
     walk,
 )
 from hadoctor.collect.inputs.foreign import (
@@ -45,9 +49,6 @@ from hadoctor.collect.inputs.language import (
 from hadoctor.facts.subject import Certainty, Input, Subject, mark_uncounted
 from hadoctor.source import Source
 from hadoctor.target import Targets
-
-# A corosync.conf and the files next to it (authkey, service.d, hosts, ip-addr.json) form one set of facts;
-# crm text or a CIB forms another.
 
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
@@ -84,7 +85,7 @@ def subjects_in_text(
     name: str,
     data: bytes,
     targets: Targets,
-    beside: str | None = None,
+    companion_folder: str | None = None,
     search_root: str | None = None,
 ) -> Iterator[Subject | Input]:
     """Yields what a text contains: one configuration, those of a backup, or the saved facts of a node."""
@@ -95,7 +96,7 @@ def subjects_in_text(
             yield read_configuration(f"{name}/{member}", inside, targets, None)
         return
     if recognised.kind != FACTS:
-        yield read_configuration(name, recognised, targets, beside, search_root)
+        yield read_configuration(name, recognised, targets, companion_folder, search_root)
         return
     from hadoctor.collect.inputs.snapshot import installed_targets, load
     from hadoctor.collect.inputs.snapshot import subjects as node_subjects
@@ -116,13 +117,15 @@ def from_bytes(
     name: str,
     data: bytes,
     targets: Targets,
-    beside: str | None = None,
+    companion_folder: str | None = None,
     kind: str = "",
     search_root: str | None = None,
 ) -> Subject | Input:
-    """Reads one configuration from memory. `beside` is the folder with the other files that belong to it,
-    and `kind` its notation, if already known."""
-    return read_configuration(name, recognise(name, data, kind), targets, beside, search_root)
+    """Reads one configuration from memory. `companion_folder` has the other files that belong to it, and
+    `kind` is its notation, if already known."""
+    return read_configuration(
+        name, recognise(name, data, kind), targets, companion_folder, search_root
+    )
 
 
 def _read_file(path: str, search_root: str | None, targets: Targets) -> Iterator[Subject | Input]:
@@ -173,14 +176,12 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     return text if isinstance(subject, Input) or re.search(_PASTED, data) else None
 
 
-# Reads the configurations in a folder, and marks those that do not count.
-
-Read = Callable[[str, str | None], Iterable[Subject | Input]]
+ReadFile = Callable[[str, str | None], Iterable[Subject | Input]]
 """Reads a file, given its path and `Subject.search_root`."""
 
 
 def search_path(
-    path: str, read: Read, unread: list[Unread], search: SearchOptions
+    path: str, read: ReadFile, unread: list[Unread], search: SearchOptions
 ) -> Iterator[Subject | Input]:
     """Yields the configurations in `path`, which is a folder, or a file that a pre-commit hook has
     passed."""
@@ -206,7 +207,7 @@ def _is_configuration(subject: Subject | Input) -> bool:
 
 def _read_selected(
     files: Iterable[str | Unread | Input],
-    read: Read,
+    read: ReadFile,
     root: str,
     unread: list[Unread],
     search: SearchOptions,
@@ -255,7 +256,7 @@ def _read_selected(
                 yield subject
     kinds = {
         *search.counted_kinds,
-        *(folders.COUNTED_IF_ALONE if has_no_file_of_release_0_1 else ()),
+        *(COUNTED_IF_ALONE if has_no_file_of_release_0_1 else ()),
     }
     for chosen in optional:
         for subject in _read_optional(
@@ -300,13 +301,9 @@ def _mark_uncounted_parts(
 ) -> Subject | Input:
     """Handles a file that always counts, but also has embedded configurations in other notations, such as pcs
     commands in a crm script. These are marked as not counting."""
-    if (
-        isinstance(subject, Input)
-        or subject.saved_facts_path
-        or folders.SCRIPTS in search.counted_kinds
-    ):
+    if isinstance(subject, Input) or subject.saved_facts_path or SCRIPTS in search.counted_kinds:
         return subject
-    return mark_uncounted(subject, folders.uncounted_notations(subject, chosen.notation))
+    return mark_uncounted(subject, uncounted_notations(subject, chosen.notation))
 
 
 def _quotes_conf(subject: Subject) -> bool:
@@ -345,11 +342,12 @@ def _is_notes(subject: Subject) -> bool:
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
     """Returns whether only some lines suggest that the whole file is crm text."""
-    if chosen.optional_kind != folders.TEMPLATE_FILES:
-        return chosen.optional_kind == folders.CONFIGURATIONS
-    # `source.file` differs from `source` if the configuration was extracted from a larger file.
-    plain = subject.source is not None and subject.source.file is subject.source
-    return plain and not notation_by_name(os.path.splitext(os.path.basename(chosen.path))[0])
+    if chosen.optional_kind != TEMPLATE_FILES:
+        return chosen.optional_kind == CONFIGURATIONS
+    is_whole_file = subject.source is not None and subject.source.file is subject.source
+    return is_whole_file and not notation_by_name(
+        os.path.splitext(os.path.basename(chosen.path))[0]
+    )
 
 
 def _read_optional(
@@ -369,7 +367,7 @@ def _read_optional(
         ):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
         elif isinstance(subject, Subject):
-            yield subject if counts else mark_uncounted(subject, folders.notations(subject))
+            yield subject if counts else mark_uncounted(subject, notations(subject))
         elif counts and subject.kind != "unknown":
             yield subject
         elif subject.kind != "unknown" or (

@@ -1,4 +1,5 @@
-"""Which files in a folder are read, and which only look like configurations."""
+"""Decides for each file in a folder whether it is read, only looks like a configuration, or has nothing to
+do with a cluster."""
 
 from __future__ import annotations
 
@@ -13,10 +14,6 @@ from hadoctor.collect.inputs import embedded, foreign, language
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, FACTS, TEMPLATES, os_error_text
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.source import Source
-
-# Which findings in a folder affect the exit code ("count"). Release 0.1 of hadoctor read only plain
-# configurations with usual names, and crm commands. A pipeline that passes with it must not fail because of
-# other files, so their findings count only if the user asks for that with `--count`.
 
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"
@@ -68,12 +65,12 @@ def notations(subject: Subject) -> frozenset[str]:
     return frozenset(part.input.kind for part in (subject, *subject.parts))
 
 
-def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
-    """Returns the notations in a file whose findings do not affect the exit code: all but `known`, the one in
+def uncounted_notations(subject: Subject, counted_notation: str) -> frozenset[str]:
+    """Returns the notations in a file whose findings do not affect the exit code: all but the one in
     which release 0.1 read the file. Only a file with embedded configurations has any."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
-    return notations(subject) - {known}
+    return notations(subject) - {counted_notation}
 
 
 _HEAD_SIZE = 65536
@@ -230,19 +227,21 @@ def classify_file(file: str) -> ChosenFile | Unread | None:
     ending = name[name.rfind(".") :].lower()
     if ending in _IGNORED_SUFFIXES:
         return None
-    usual = ending in _USUAL_SUFFIXES
+    has_usual_name = ending in _USUAL_SUFFIXES
     try:
         head = head_of(file, _HEAD_SIZES.get(ending, _HEAD_SIZE))
     except OSError as error:
         return (
             Unread(file, os_error_text(error))
-            if usual and isinstance(error, PermissionError)
+            if has_usual_name and isinstance(error, PermissionError)
             else None
         )
-    text = head.lower() if usual else head
-    for sign in _SIGNS_IF_USUAL if usual else _SIGNS:  # faster than a regex, and than any()
+    text = head.lower() if has_usual_name else head
+    for sign in (
+        _SIGNS_IF_USUAL if has_usual_name else _SIGNS
+    ):  # faster than a regex, and than any()
         if text.find(sign) >= 0:
-            return _classify_by_content(file, name, head, usual=usual)
+            return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
     return None
 
 
@@ -264,36 +263,42 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
         return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
         return Unread(file, "a template") if name.endswith(TEMPLATES) else ChosenFile(file)
-    # A name such as corosync.conf.bak only begins like the real one, and is handled as `likely` below.
-    named = "" if name.startswith(CONF) and name != CONF else language.notation_by_name(name)
-    named = named if named in ALWAYS_COUNTED else ""
-    likely = not named and _LIKELY_NAME.search(name) is not None
-    if likely and _HISTORY.match(name):
+    # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
+    notation_of_name = (
+        "" if name.startswith(CONF) and name != CONF else language.notation_by_name(name)
+    )
+    notation_of_name = notation_of_name if notation_of_name in ALWAYS_COUNTED else ""
+    has_likely_name = not notation_of_name and _LIKELY_NAME.search(name) is not None
+    if has_likely_name and _HISTORY.match(name):
         return Unread(file, "an earlier state of the cluster")
-    if likely and re.search(_PLAIN_COPY, name):
+    if has_likely_name and re.search(_PLAIN_COPY, name):
         return Unread(file, _COPY_REASON)
-    usual = likely or name.lower().endswith(_USUAL_SUFFIXES)
-    if not named and not usual and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES:
+    has_usual_name = has_likely_name or name.lower().endswith(_USUAL_SUFFIXES)
+    if (
+        not notation_of_name
+        and not has_usual_name
+        and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES
+    ):
         return None
     try:
         head = head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
     except OSError as error:
         # The file is chosen although it cannot be read, so that the run fails, as it does for a file that
         # is given by name.
-        if named or (likely and isinstance(error, PermissionError)):
+        if notation_of_name or (has_likely_name and isinstance(error, PermissionError)):
             return ChosenFile(file)
-        denied = usual and isinstance(error, PermissionError)
-        return Unread(file, os_error_text(error)) if likely or denied else None
-    if likely and name.endswith(TEMPLATES):
+        denied = has_usual_name and isinstance(error, PermissionError)
+        return Unread(file, os_error_text(error)) if has_likely_name or denied else None
+    if has_likely_name and name.endswith(TEMPLATES):
         kind = language.notation_by_name(os.path.splitext(name)[0])
         is_foreign = kind and language.is_misnamed(kind, head)
         return Unread(file, _MISNAMED_REASON) if is_foreign else ChosenFile(file, TEMPLATE_FILES)
-    if named:
-        return _classify_named(file, named, head)
-    if likely and foreign.is_packed(head):
+    if notation_of_name:
+        return _classify_named(file, notation_of_name, head)
+    if has_likely_name and foreign.is_packed(head):
         return Unread(file, "compressed; give it by name to check it")
-    choice = _classify_by_content(file, name, head, usual=usual)
-    if choice or not likely:
+    choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+    if choice or not has_likely_name:
         return choice
     return Unread(file, language.recognise("", head).why or "not clearly a configuration")
 
@@ -309,13 +314,12 @@ def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
 
 
 def _classify_by_content(
-    file: str, name: str, head: bytes, *, usual: bool
+    file: str, name: str, head: bytes, *, has_usual_name: bool
 ) -> ChosenFile | Unread | None:
-    """Classifies a file by its first bytes, `head`. `usual` says that its name is usual for a
-    configuration."""
-    if foreign.is_packed(head) or (b"\0" in head and not usual):
+    """Classifies a file by its first bytes, `head`."""
+    if foreign.is_packed(head) or (b"\0" in head and not has_usual_name):
         return None
-    kind = language.certain_kind(name, head[:_HEAD_SIZE]) if usual else ""
+    kind = language.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
     if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
         return ChosenFile(file, TEMPLATE_FILES if has_tags(file, kind, head) else "", kind)
     container = embedded.container(Source(name, head))
@@ -384,8 +388,6 @@ def head_of(file: str, size: int) -> bytes:
     finally:
         os.close(handle)
 
-
-# The files that this node's daemons read. They take them literally, whatever they contain.
 
 LOCAL_CONFS = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf")
 _PACEMAKER_FOLDER = "/var/lib/pacemaker/"

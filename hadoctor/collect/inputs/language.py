@@ -1,7 +1,6 @@
-"""Reads an input, checks its size, and identifies its notation: by its content, or by its name if the
-content is ambiguous.
+"""Identifies the notation of an input: by its content, or by its name if the content is ambiguous.
 
-Anything that is not in a known notation or saved facts is foreign, and is neither checked nor changed."""
+Anything that is not in a known notation or saved facts is neither checked nor changed."""
 
 from __future__ import annotations
 
@@ -178,10 +177,8 @@ def saved_facts_in(data: bytes) -> bytes | None:
 
 def too_large(kind: str, data: bytes) -> str:
     """Returns a message about the limit that a text exceeds; empty if there is none."""
-    # A text this small is below every limit.
-    if len(data) < _HEAD_SIZE:
+    if len(data) < _BELOW_ALL_LIMITS:
         return ""
-
     return exceeded_limit(kind, data)
 
 
@@ -245,38 +242,42 @@ def _identify(name: str, text: str) -> Recognised:
     if is_saved(text):
         return Recognised(FACTS)
     base = name.rpartition("/")[2]
-    named = notation_by_name(base)
-    if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
+    notation_of_name = notation_by_name(base)
+    if _is_xml(text) and not (notation_of_name == CONF and re.search(_SECTION, text)):
         message = foreign.describe_xml(text)
         return Recognised("" if message else CIB, message)
     if embedded_kind := _embedded_notation(name, text):
         return Recognised(embedded_kind)
-    if message := _describe_foreign(text, named):
+    if message := _describe_foreign(text, notation_of_name):
         return Recognised("", message)
     code = foreign.without_comments(text) if base.endswith(embedded.WITH_COMMENTS) else text
-    kind = named or _notation_by_content(code.replace("\xc2\xa0", " "))
+    kind = notation_of_name or _notation_by_content(code.replace("\xc2\xa0", " "))
     # The content counts more than the name, where it leaves no doubt.
     if (
-        named == CRM
+        notation_of_name == CRM
         and "totem" in text
         and _notation_by_content(text) == CONF
         and not _is_crm(text[:_END_SIZE])
     ):
         kind = CONF
-    elif named == CONF and "{" not in text and _is_crm(text[:_END_SIZE]):
+    elif notation_of_name == CONF and "{" not in text and _is_crm(text[:_END_SIZE]):
         kind = CRM
-    elif named and is_pcs_output(text):
-        kind = _notation_by_content(text) or named
+    elif notation_of_name and is_pcs_output(text):
+        kind = _notation_by_content(text) or notation_of_name
     if not kind:
         return Recognised("", foreign.describe_other_file(base, text))
     is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
     # `_embedded_notation` has found no command that this script runs, so it can only mention them.
-    if is_script and (not _notation_by_content(text) if named else NOTATIONS[kind].commands):
+    if is_script and (
+        not _notation_by_content(text) if notation_of_name else NOTATIONS[kind].commands
+    ):
         return Recognised("", foreign.ONLY_QUOTES)
-    if kind == CRM and not named and _only_holds_crm(base, code):
+    if kind == CRM and not notation_of_name and _only_holds_crm(base, code):
         return Recognised("", foreign.AS_VALUES)
     message = (
-        "" if named else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].commands)
+        ""
+        if notation_of_name
+        else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].commands)
     )
     return Recognised("" if message else kind, message)
 
@@ -300,15 +301,15 @@ def _embedded_notation(name: str, text: str) -> str:
     return parts[0].kind if parts else ""
 
 
-def _describe_foreign(text: str, named: str) -> str:
+def _describe_foreign(text: str, notation_of_name: str) -> str:
     """Returns the message for a text that is clearly not a configuration; otherwise empty. If its file name
-    suggests the notation `named`, the content has to be even clearer."""
+    suggests a notation, the content has to be even clearer."""
     if message := foreign.describe_structured(text):
         return message
     message = "" if is_pcs_output(text) else foreign.describe_tool_output(text)
     if message and not re.search(_SECTION, text) and not _runs_crm(text):
         return message
-    if named:
+    if notation_of_name:
         return foreign.BINARY if foreign.is_noise(text) and not _notation_by_content(text) else ""
     message = foreign.describe_playbook(text) or foreign.describe_surrounded(text)
     # Comments and descriptions in a configuration may quote other things.
@@ -460,14 +461,10 @@ NOTATIONS = {
 }
 
 
-# Limits on the size of a text. They are checked before it is parsed, because parsing takes hundreds of bytes
-# of memory for each line.
-#
-# Together with the limit on elements in `syntax/element.py`, they ensure that checking any text of 20 MB
-# takes less than 300 MB of memory.
-
 MIB = 1024 * 1024
 MAX_LINES = 1_000_000
+_BELOW_ALL_LIMITS = 65536
+"""A text with fewer bytes than this cannot exceed any limit."""
 _PLAIN_ASCII = bytes(range(32, 127)) + b"\0\t\r\n"
 
 Count = tuple[str, int, int]
@@ -491,7 +488,6 @@ def _count_lines(data: bytes) -> int:
 
 
 def _general_counts(data: bytes) -> Iterator[Count]:
-    # `scale_limit` raises a limit for a text of more than 20 MB, according to its size.
     yield "lines", _count_lines(data), scale_limit(MAX_LINES, len(data))
 
 
@@ -542,9 +538,6 @@ _COUNTS = {
     "cib": _cib_counts,
     "facts": _facts_counts,
 }
-
-
-# Reads the bytes of an input, or says why not.
 
 
 def read_bytes(path: str) -> bytes | Input:

@@ -1,4 +1,5 @@
-"""Facts from Pacemaker configurations: crm text, CIB XML, pcs commands and the output of `pcs config`."""
+"""Turns a Pacemaker configuration into facts: crm text, CIB XML, pcs commands or the output of `pcs
+config`."""
 
 from __future__ import annotations
 
@@ -24,7 +25,8 @@ from hadoctor.model.pacemaker.pacemaker import (
     targets_for_crm,
 )
 from hadoctor.model.pacemaker.placement import has_properties, is_numbered_step
-from hadoctor.model.pcs.load import LoadedPcs, load
+from hadoctor.model.pcs.load import LoadedPcs
+from hadoctor.model.pcs.load import load as load_pcs_commands
 from hadoctor.model.pcs.output import load as load_pcs_output
 from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, TooLargeError
@@ -49,7 +51,7 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
         return Input(source.name, kind, str(error))
     if isinstance(result, str):
         return Input(source.name, "unknown", result)
-    file, pacemaker, remarks = result
+    file, pacemaker, suppression_comments = result
     # Text that a program has printed is not edited at all. In commands for a shell, only words may change.
     is_commands = file.session or kind == PCS or source.data[:2] == b"#!"
     return Subject(
@@ -57,7 +59,7 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
         Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
         scope=PACEMAKER,
         source=file.source,
-        remarks=tuple(remarks),
+        remarks=tuple(suppression_comments),
         targets=file.targets,
         allows_edit=allow_no_edit
         if NOTATIONS[kind].output
@@ -81,7 +83,6 @@ def _corosync_subjects(file: PacemakerFile) -> Iterator[Subject]:
 
 
 def from_crm(source: Source, targets: Targets) -> ReadResult:
-    # This `load` reads crm text. The one at the top of the file reads pcs commands.
     from hadoctor.model.crm.load import load
 
     targets = targets_for_crm(source.data, targets)
@@ -92,9 +93,6 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         loaded.refusals,
         targets,
         accepted=loaded.accepted,
-        # The next four describe pasted sessions and scripts: the place that shows the text to be a session,
-        # whether the crm shell would take all of it for comments, the statements that were skipped because of
-        # shell variables, and whether it is input for `crm configure < FILE`.
         session=loaded.session,
         commented=loaded.commented,
         variables=loaded.variables,
@@ -114,15 +112,17 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         is_partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
         is_fully_parsed=loaded.is_fully_parsed,
     )
-    remarks: list[Remark] = []
+    suppression_comments: list[Remark] = []
     if REMARK_PREFIX in loaded.source.data:
         for statement in loaded.script.statements:
             first = loaded.source.line_number(statement.start)
             last = loaded.source.line_number(max(statement.start, statement.end - 1))
             for comment in statement.comments:
                 at = loaded.source.span(comment.start, comment.end)
-                remarks.append(Remark(comment.text.lstrip("#").strip(), at, first, last))
-    return file, pacemaker, remarks
+                suppression_comments.append(
+                    Remark(comment.text.lstrip("#").strip(), at, first, last)
+                )
+    return file, pacemaker, suppression_comments
 
 
 def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
@@ -203,9 +203,13 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
     )
     if loaded.fragment and loaded.configuration is not None:
         file = as_fragment(file, loaded.configuration)
-    remarks = _cib_remarks(loaded.root) if REMARK_PREFIX in source.data and loaded.root else ()
+    suppression_comments = (
+        _cib_suppression_comments(loaded.root)
+        if REMARK_PREFIX in source.data and loaded.root
+        else ()
+    )
     if loaded.configuration is None:
-        return file, None, remarks
+        return file, None, suppression_comments
     pacemaker = Pacemaker(
         loaded.configuration,
         targets.pacemaker,
@@ -215,14 +219,14 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
         has_legacy_schema=loaded.cib is not None
         and is_translated_schema(loaded.cib.get("validate-with")),
     )
-    return file, pacemaker, remarks
+    return file, pacemaker, suppression_comments
 
 
-MAX_REMARK_LINES = 5000
+MAX_SUPPRESSED_LINES = 5000
 """An XML comment applies to at most this many lines."""
 
 
-def _cib_remarks(root: Element) -> Iterator[Remark]:
+def _cib_suppression_comments(root: Element) -> Iterator[Remark]:
     for element in root.walk():
         for comment in element.comments:
             if comment.before < len(element.children) and REMARK_PREFIX.decode() in comment.text:
@@ -230,13 +234,11 @@ def _cib_remarks(root: Element) -> Iterator[Remark]:
                 source = element.source
                 first = source.line_number(target.start)
                 last = min(
-                    source.line_number(max(target.start, target.end - 1)), first + MAX_REMARK_LINES
+                    source.line_number(max(target.start, target.end - 1)),
+                    first + MAX_SUPPRESSED_LINES,
                 )
                 at = source.span(comment.start, comment.end)
                 yield Remark(comment.text.strip(), at, first, last)
-
-
-# The node names in a CIB, which a corosync.conf of corosync 2 often lacks.
 
 
 def with_cib_names(conf: Subject, *others: Subject) -> Subject:
@@ -257,8 +259,6 @@ def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
     return with_cib_names(conf, cib) if isinstance(cib, Subject) else conf
 
 
-# Facts from pcs commands.
-
 _OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])"
 """A line that is not a plain pcs command. A prompt can look like a comment."""
 _DEFINES = r"\bpcs (?:-f \S+ )?(?:(?:resource|stonith) create|constraint (?:order|colocation) \w)"
@@ -267,7 +267,7 @@ _MAX_SCRIPTS = 100
 
 
 def from_commands(source: Source, targets: Targets) -> ReadResult:
-    loaded = load(source, targets)
+    loaded = load_pcs_commands(source, targets)
     file = PacemakerFile(
         source,
         PCS,
@@ -275,12 +275,8 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         loaded.targets,
         accepted=not any(refusal.rejects_configuration for refusal in loaded.refusals),
         not_understood=loaded.not_understood,
-        # `confs` has the corosync.conf of each `cluster setup`, and `excerpt` the corosync options that are
-        # set without one.
         confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.confs),
         excerpt=loaded.excerpt.text() if loaded.excerpt else None,
-        # The next three are the commands that change something which the text does not show, the syntax that
-        # this release of pcs no longer accepts, and the commands that a later `cib-push` overwrites.
         unchecked=loaded.unchecked,
         old_forms=loaded.old_forms,
         undone=loaded.undone,
@@ -296,7 +292,11 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         is_partial=not complete,
         is_fully_parsed=loaded.is_fully_parsed,
     )
-    return file, pacemaker, _pcs_remarks(loaded.commands) if REMARK_PREFIX in source.data else ()
+    return (
+        file,
+        pacemaker,
+        _pcs_suppression_comments(loaded.commands) if REMARK_PREFIX in source.data else (),
+    )
 
 
 def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
@@ -324,7 +324,7 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
         return subject
     others = other_programs(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
-    if not any(_adds_to_cluster(code, set_up=bool(file.confs)) for code in others):
+    if not any(_adds_to_cluster(code, has_own_setup=bool(file.confs)) for code in others):
         return subject
     part = as_fragment(file, pacemaker.configuration)
     return as_partial(
@@ -332,26 +332,23 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     )
 
 
-def _adds_to_cluster(code: str, *, set_up: bool) -> bool:
+def _adds_to_cluster(code: str, *, has_own_setup: bool) -> bool:
     """Returns whether a script defines something, but is not the configuration of another cluster.
 
-    It is for another cluster if it sets one up. If the script being checked has no `cluster setup` (`set_up`
-    is false), the script in `code` also counts as another cluster's if it has both properties and
+    It is for another cluster if it sets one up. If the script being checked has no `cluster setup`,
+    the script in `code` also counts as another cluster's if it has both properties and
     resources."""
     if "cluster setup" in code or (
-        not set_up and "property set" in code and "resource create" in code
+        not has_own_setup and "property set" in code and "resource create" in code
     ):
         return False
     return re.search(_DEFINES, code) is not None
 
 
-def _pcs_remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
+def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[Remark]:
     for command in commands:
         for at in command.comments:
             yield Remark(at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line)
-
-
-# Facts from the output of `pcs config` and its parts.
 
 
 def from_output(source: Source, targets: Targets) -> ReadResult:

@@ -1,4 +1,4 @@
-"""Undoes what editors, terminals, browsers and mail programs do to a text.
+"""Undoes what editors, terminals, browsers and mail programs do to a configuration.
 
 Every line keeps its number, so that findings in the restored text point at the right line of the file.
 Texts are decoded as Latin-1, with one character per byte."""
@@ -77,13 +77,15 @@ _ENCODINGS = (
 )
 """How a text in each encoding begins: with a byte order mark, or with ASCII characters padded by NUL
 bytes."""
-_ESCAPES = r"\x1b\[\?2004l\r(?!\n)|\x1b(?:\[[0-9;?]*[A-Za-z]|\([A-Z0-9]|[=>]|\][^\x07\x1b\n]*\x07)"
+TERMINAL_ESCAPES = (
+    r"\x1b\[\?2004l\r(?!\n)|\x1b(?:\[[0-9;?]*[A-Za-z]|\([A-Z0-9]|[=>]|\][^\x07\x1b\n]*\x07)"
+)
 """The control sequences of a terminal. The first is what bash prints after a command has been entered."""
 _PAGER = (
     r"(?m)^(?: ?-- ?More ?--(?:\(\d+%\))?|(?:lines \d+-\d+\S* ?)?\(END\)|lines \d+-\d+(?=\r?$))"
     r"(?:[ \x08\r]{0,200}(?:\x08|\r(?!\n)))?"
 )
-_PROMPT = (
+SHELL_PROMPT = (
     r"(?m)^(?:\[[\w.-]+@[^\]\n]{1,80}\] ?[$#]|[\w.-]+@[\w.-]+(?:[: ][~/][^\s$#]*)? ?[$#%>]"
     r"|[\w.-]+:[~/][^\s$#]* ?[$#]|(?:ba)?sh-[\d.]+[$#]|PS [A-Z]:[^>\n]*>|\$)(?: [^\r\n]*|(?=\r?$))"
 )
@@ -110,7 +112,9 @@ _PREFIXES = (
 def as_displayed(data: bytes) -> Restored:
     """Returns the characters that a terminal or an editor shows for these bytes."""
     restored = _decoded(data)
-    restored = restored.after_undoing(Alteration.COLOURS, substitute(_ESCAPES, "", restored.text))
+    restored = restored.after_undoing(
+        Alteration.COLOURS, substitute(TERMINAL_ESCAPES, "", restored.text)
+    )
     restored = restored.after_undoing(Alteration.PAGER, substitute(_PAGER, "", restored.text))
     if "\n" not in restored.text.rstrip("\n"):
         restored = restored.after_undoing(
@@ -148,7 +152,7 @@ def restore(data: bytes) -> Restored:
         shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD_SIZE])
         if not shown and not is_pcs_output(restored.text):
             restored = restored.after_undoing(
-                Alteration.PROMPT, substitute(_PROMPT, "", restored.text)
+                Alteration.PROMPT, substitute(SHELL_PROMPT, "", restored.text)
             )
     if _on_every_line(r"[^\n]*\$\r?$", restored.text):
         ends = substitute(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
@@ -163,7 +167,7 @@ def restore(data: bytes) -> Restored:
     longest = max(
         (line for line in lines if not line.lstrip().startswith("#")), key=len, default=""
     )
-    if _has_pager_mark(longest) and not re.search(r"(?m)^[ \t]*<", restored.text):
+    if has_pager_mark(longest) and not re.search(r"(?m)^[ \t]*<", restored.text):
         mark = rf"(?m)(?<=^.{{{len(longest) - 1}}})>(?=\r?$)"
         restored = restored.after_undoing(Alteration.CUT, substitute(mark, "", restored.text))
     return _restore_xml(restored)
@@ -180,12 +184,13 @@ def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: st
     return result.decode("latin-1") + text[at:] if at else text
 
 
-def _encoding(head: bytes) -> str:
+def wide_encoding(head: bytes) -> str:
+    """Returns the kind of UTF-16 or UTF-32 in which a text begins; empty for any other encoding."""
     return next((name for start, name in _ENCODINGS if re.match(start, head)), "")
 
 
 def _decoded(data: bytes) -> Restored:
-    encoding = _encoding(data)
+    encoding = wide_encoding(data)
     try:
         text = data.decode(encoding).removeprefix("\ufeff") if encoding else ""
     except UnicodeDecodeError:
@@ -242,7 +247,9 @@ def _without_hosts(restored: Restored) -> Restored:
         return restored
     # The lines of the other hosts become empty.
     text = substitute(
-        f"(?m)^{prefix}([^\r\n]*)", lambda line: line[2] * (line[1] == hosts[0]), restored.text
+        f"(?m)^{prefix}([^\r\n]*)",
+        lambda line: line[2] if line[1] == hosts[0] else "",
+        restored.text,
     )
     return restored.after_undoing(
         Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text
@@ -307,8 +314,6 @@ def _spaces(match: re.Match[str]) -> str:
     return match[0].replace("\xc2\xa0", " ")
 
 
-# Restores logs and the output of commands. Unlike in a configuration, only some of the lines may be altered.
-
 _TIME = (
     rf"(?:(?:{MONTH})\.? {{1,5}}\d\d? |(?:[A-Z][a-z]{{2}} )?2\d{{3}}[-/]\d\d[-/]\d\d[ T_])"
     r"\d\d:\d\d:\d\d(?! 2\d{3}\b|$)|[12]\d{9}\.\d{6} "
@@ -318,7 +323,7 @@ _LOG_LINE = re.compile(rf"(?:[\w.-]{{1,40}}\([\w.:-]{{1,200}}\)\[\d+\]:\s+)?(?:{
 """The beginning of a log line. Older agents write their name before the time."""
 _STATUS_ITEM = re.compile(r" {0,12}\* ")
 _OWN_LINE = re.compile(
-    rf"{_PROMPT}|\s*$| {{16}}|-- |░░|```|~~~|\{{(?:code|noformat)|\[/?(?i:code)|[#$] |\.\.\.$|\[\.\.\."
+    rf"{SHELL_PROMPT}|\s*$| {{16}}|-- |░░|```|~~~|\{{(?:code|noformat)|\[/?(?i:code)|[#$] |\.\.\.$|\[\.\.\."
     r"|[A-Z][A-Za-z ]{3,40}:$|\[ *\d+\.\d{6}\] "
 )
 """A line that is never the rest of a wrapped one: a prompt, a blank line, a further line of a message in the
@@ -351,9 +356,10 @@ _COMMAND_OUTPUT = re.compile(r"$|\t| *\* |-{5}|.{0,80}(?:\{|[a-z]:)$|\S{1,80}\[\
 _PARALLEL_SHELL = re.compile(r"\b(?:pdsh|clush)(?: -[wgxl] ?\S+| -\S+)* +['\"]?(?:sudo )?([^'\"]*)")
 _PADDING = re.compile(r"(?<=.{69}[\w='-]) {20,}(?=[\w='-])")
 """The blanks with which a terminal has filled up a row, in the middle of a word."""
-_WIDTHS = range(40, 301)
+WRAP_WIDTHS = range(40, 301)
 """The widths of terminals and mails. A longer limit is that of a logger, which cuts only rare lines."""
 _SAMPLE_SIZE = 65536
+_BLOCK_SIZE = 262144
 
 
 class RestoredLines(NamedTuple):
@@ -414,13 +420,13 @@ def restored_stream(chunks: Iterable[bytes]) -> tuple[Iterator[bytes], tuple[Alt
     shows none, colour codes are still removed from all chunks, as journalctl colours only a few lines."""
     head, stream = peek(chunks)
     decoded: tuple[Alteration, ...] = ()
-    if encoding := _encoding(head):
+    if encoding := wide_encoding(head):
         decoded = (Alteration.UTF16 if "16" in encoding else Alteration.UTF32,)
         texts = codecs.iterdecode(stream, encoding, "replace")
         head, stream = peek(text.replace("\ufeff", "").encode() for text in texts)
     alterations = _restore_block(head)[1]
     if not alterations:
-        escapes = _ESCAPES.encode()
+        escapes = TERMINAL_ESCAPES.encode()
         return (re.sub(escapes, b"", part) if b"\x1b" in part else part for part in stream), decoded
     return (_restore_block(block)[0] for block in _blocks(stream)), (*decoded, *alterations)
 
@@ -465,7 +471,7 @@ def _blocks(chunks: Iterable[bytes]) -> Iterator[bytes]:
     """Yields a stream in blocks that end before a line with a time, so that wrapped lines stay together."""
     block = b""
     for chunk in chunks:
-        if len(block) >= _HEAD_SIZE:
+        if len(block) >= _BLOCK_SIZE:
             starts = re.finditer(rb"\n(?=.{0,80}\d\d:\d\d:\d\d)", block[-8192:])
             end = max((start.end() - 8192 for start in starts), default=len(block))
             yield block[:end]
@@ -483,8 +489,9 @@ def _restore_block(data: bytes) -> tuple[bytes, tuple[Alteration, ...]]:
     # In an intact log, a no-break space is part of a message.
     if re.search(r"\d\d:\d\d:\d\d\S*?\u00a0", text):
         alterations = (Alteration.SPACES, *alterations)
-    for at in _cut_lines(lines) if Alteration.CUT in alterations else ():
-        lines[at] = lines[at].rpartition(" ")[0]
+    if Alteration.CUT in alterations:
+        for at in _cut_lines(lines):
+            lines[at] = lines[at].rpartition(" ")[0]
     restored = "\n".join(lines).encode("utf-8", "surrogateescape")
     return restored, (*displayed.alterations, *alterations)
 
@@ -557,7 +564,7 @@ def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
     line."""
     entries = [at for at, line in enumerate(lines) if _is_entry(line)]
     width = max((widths[at] for at in entries), default=0)
-    if width not in _WIDTHS:
+    if width not in WRAP_WIDTHS:
         return lines
 
     def is_rest(at: int) -> bool:
@@ -573,14 +580,13 @@ def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
         return widths[at] + len(lines[at + 1].lstrip().partition(" ")[0]) >= width - 4
 
     # An indented line after an item of a status is a part of its layout.
-    broken = [
+    continued_entries = [
         at
         for at in entries
         if is_rest(at + 1) and (_LOG_LINE.match(lines[at]) or not lines[at + 1].startswith(" "))
     ]
-    # `broken` has the entries that seem to continue in the next line. A terminal wraps them at the exact
-    # width, even within a word. A mail program wraps them between words.
-    exact = [at for at in broken if widths[at] == width]
+    # A terminal wraps a line at the exact width, even within a word. A mail program wraps it between words.
+    exact = [at for at in continued_entries if widths[at] == width]
     # At the widths of mail programs (68 to 79), a few messages can fill their lines by chance, so four
     # different full lines are required there.
     folded = [
@@ -589,12 +595,15 @@ def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
         if widths[at] == width and is_rest(at + 1)
     ]
     enough = len(set(folded)) >= 4 if 68 <= width < 80 else len(folded) >= 2
-    # At least 60% of the broken entries must have the exact width, and 90% must fill their row.
+    # At least 60% of the continued entries must have the exact width, and 90% must fill their row.
     wraps_within_words = (
-        exact and enough and min(len(exact) / 0.6, sum(map(is_full, broken)) / 0.9) >= len(broken)
+        exact
+        and enough
+        and min(len(exact) / 0.6, sum(map(is_full, continued_entries)) / 0.9)
+        >= len(continued_entries)
     )
-    in_logs = [at for at in broken if _LOG_LINE.match(lines[at])]
-    # Wrapping between words is assumed if, in 80% of the broken log lines, the next word would not have
+    in_logs = [at for at in continued_entries if _LOG_LINE.match(lines[at])]
+    # Wrapping between words is assumed if, in 80% of the continued log lines, the next word would not have
     # fitted.
     if not wraps_within_words and sum(map(overflows, in_logs)) < max(2, 0.8 * len(in_logs)):
         return lines
@@ -625,11 +634,11 @@ def _unwrapped(lines: list[str], widths: Sequence[int]) -> list[str]:
     return ["".join(row) for row in rows] + [""] * padding
 
 
-def _has_pager_mark(line: str) -> bool:
+def has_pager_mark(line: str) -> bool:
     """Returns whether a line ends in a '>' that is not part of a tag, an arrow or a prompt."""
     return (
         line.endswith(">")
-        and len(line) in _WIDTHS
+        and len(line) in WRAP_WIDTHS
         and line.count(" ") > 2
         and line[-2] not in "-=/\"'>?"
         and line.rfind("<") <= line.rfind(">", 0, -1)
@@ -642,13 +651,13 @@ def _cut_lines(lines: Sequence[str]) -> list[int]:
     marked = {
         len(line)
         for at, line in enumerate(lines)
-        if (_has_pager_mark(line) or (lengths[at] and line.endswith("…")))
+        if (has_pager_mark(line) or (lengths[at] and line.endswith("…")))
         and len(line) >= max(lengths[max(0, at - 3) : at + 4])
     }
     if marked:
         return [at for at, line in enumerate(lines) if len(line) in marked and line[-1] in ">…"]
     width = max(lengths, default=0)
-    full = [at for at, length in enumerate(lengths) if length == width and width in _WIDTHS]
+    full = [at for at, length in enumerate(lengths) if length == width and width in WRAP_WIDTHS]
     # Repeated messages and the rows of a table also end in one column. Cut lines differ in the lengths of
     # their words, and in their last character.
     layouts = {tuple(map(len, lines[at].split())) for at in full}
@@ -673,10 +682,6 @@ def _cut_lines(lines: Sequence[str]) -> list[int]:
     has_dots = len(dotted) >= (1 if width == 80 else 2)
     return full if (many and len(ends) >= 3) or has_dots else []
 
-
-# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and PDFs.
-# Only the syntax is restored. Comments and the inside of quoted values stay as they are, since they may
-# be meant that way.
 
 LOOK_ALIKE = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
 """A character outside ASCII that may be a look-alike, in UTF-8."""
@@ -714,8 +719,7 @@ def ascii_replacements() -> dict[str, tuple[str, str]]:
     }
 
 
-# Tells the output of `pcs config` and its parts from other texts.
-
+_SEARCHED_SIZE = 262144
 _CHANGING_COMMAND = (
     r"(?m)^(?![ \t]*(?:Description|Warning|ACLs)).{0,200}\b(?:crm conf\w* (?!show)"
     r"|pcs .{0,80} (?:create|set|setup|add|update|then|with|prefers|avoids) )"
@@ -748,7 +752,7 @@ _PARTIAL_OUTPUT_SIGNS = (
 def is_pcs_output(text: str) -> bool:
     """Returns whether a text is the output of `pcs config` or one of its parts. If the text also has
     commands that change the cluster, only a complete output counts."""
-    head = text[:_HEAD_SIZE].replace("\xc2\xa0", " ")
+    head = text[:_SEARCHED_SIZE].replace("\xc2\xa0", " ")
 
     def has(hint: str, sign: str) -> bool:
         return hint in head and bool(re.search(rf"(?m)^[ \t]*{sign}", head))

@@ -1,7 +1,6 @@
-"""Everything known about one node: the texts of its configurations, and the facts from the probes.
+"""Holds everything known about one node: the texts of its configurations, and the facts from the probes.
 
-It comes from the node itself or from a file with its saved facts. Both give the same subjects.
-"""
+It comes from the node itself or from a file with its saved facts."""
 
 from __future__ import annotations
 
@@ -71,14 +70,18 @@ may be in another notation, incomplete, or have blanked values."""
 
 
 def subjects(
-    node: NodeSnapshot, targets: Targets, saved: str = "", readers: Readers | None = None
+    node: NodeSnapshot, targets: Targets, saved_facts_path: str = "", readers: Readers | None = None
 ) -> Iterator[Subject | Input]:
-    """Yields the node's corosync.conf, its CIB, and the node itself. `saved` is the file with its saved
-    facts, which becomes a part of all paths."""
+    """Yields the node's corosync.conf, its CIB, and the node itself. `saved_facts_path`
+    becomes a part of all paths."""
     node = mask_messages(node)
-    for subject in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
+    for subject in _subjects(
+        node, targets, f"{saved_facts_path}:" if saved_facts_path else "", readers or {}
+    ):
         if isinstance(subject, Subject):
-            subject = subject._replace(saved_facts_path=saved, targets=subject.targets or targets)
+            subject = subject._replace(
+                saved_facts_path=saved_facts_path, targets=subject.targets or targets
+            )
             subject = subject._replace(facts=subject.facts.without(*_absent_files(node)))
         yield subject
 
@@ -106,7 +109,6 @@ def without_passwords(facts: _T, masks: Masks) -> _T:
             return masks.passwords(value) if masks.in_messages and " " in value else value
         if isinstance(value, Unknown) or not value:
             return value
-        # This is a named tuple.
         if hasattr(value, "_make"):
             return value._make(map(masked, value, value._fields))
         if type(value) is dict:
@@ -271,12 +273,6 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
     return known
 
 
-# Saves the facts of a node to a file, without secrets, and loads them.
-#
-# hadoctor show facts > node1.json        on the node
-# hadoctor check node1.json node2.json    anywhere
-
-
 def dump(node: NodeSnapshot) -> str:
     """Returns the facts as JSON text, without passwords and keys."""
     masks = cib_masks([node])
@@ -288,8 +284,7 @@ def dump(node: NodeSnapshot) -> str:
             texts[name] = {"origin": text.origin, "text": decode_for_display(masks.text(text.data))}
     return json.dumps(
         {
-            # `mark` is the name and version of the format. It comes first, because such a file is recognised
-            # by its beginning.
+            # The format comes first, because such a file is recognised by its beginning.
             "format": FACTS.mark,
             "node": node.name,
             "taken": node.collected_at,
@@ -343,9 +338,9 @@ def load(data: bytes) -> NodeSnapshot:
         # A newer hadoctor may know more kinds.
         if name in kinds:
             facts[kinds[name]] = _load_fact(kinds[name], entry)
-    taken = serialize.load(float, saved.get("taken", 0), "taken")
+    collected_at = serialize.load(float, saved.get("taken", 0), "taken")
     name = serialize.load(str, saved.get("node", "?"), "node")
-    return NodeSnapshot(name, taken, texts, facts, data)
+    return NodeSnapshot(name, collected_at, texts, facts, data)
 
 
 def _load_fact(kind: type, data: Any) -> Any:
@@ -404,9 +399,6 @@ def saved_kinds() -> tuple[type, ...]:
                 ):
                     kinds.append(value)
     return tuple(dict.fromkeys(kinds))
-
-
-# The releases installed on a node, as the targets to check it against.
 
 
 def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targets:

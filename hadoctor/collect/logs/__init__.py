@@ -1,7 +1,10 @@
 """Reads logs from files, folders, bundles, saved facts, standard input and running nodes.
 
-Every source yields a `Logs`. The module `hosts` dates the lines, sorts them by node, and parses `--since`
-and `--until`."""
+* `files` and `live` are the two sources. Each gives a `Logs`.
+* `dating` gives the lines their years and time zones, and `by_node` sorts them and turns them into
+  events.
+* `passwords` masks the secrets in them, and `advice` explains why an input is no readable log.
+* `period` parses `--since` and `--until`."""
 
 from __future__ import annotations
 
@@ -66,9 +69,6 @@ def read_log_folder(folder: Path) -> list[NodeLog]:
     return list(read_log_files([str(folder)]).nodes)
 
 
-# The logs in files, folders, bundles, saved facts and standard input. Each is read once, as a
-# stream, and nothing is unpacked to disk.
-
 STDIN = "<stdin>"
 EXPORT_COMMAND = "journalctl -o short-iso-precise"
 _LOG_NAME = re.compile(
@@ -87,7 +87,7 @@ _SHELL_CONFIGURATION = re.compile(rb"primitive |Attributes:|pcs [^\n]{0,80}(?:cr
 """A sign of resource parameters in the notation of crmsh or pcs."""
 _MAX_SCHEDULER_INPUTS = 5
 """How many of the scheduler's inputs are searched for passwords. A bundle may have thousands."""
-_MAX_CONFIGURATION_SIZE = 64 * MIB
+MAX_CONFIGURATION_SIZE = 64 * MIB
 _TIME_ZONE_FILE = re.compile(r"timedatectl.*|(?:basic-environment|ntp|systemd)\.txt")
 """The files of a support bundle that may state the node's time zone."""
 _SYSTEM_FOLDER = re.compile(r"(?:^|/)(?:etc|var|usr|sos_commands|proc|sys|run)(?:/|$)")
@@ -114,23 +114,27 @@ def read_log_files(
     now = time.time()
     reader = _LogReader(Scanner(search_keys(), period.to_read(now, live=False), now), progress)
     for path in dict.fromkeys(paths):
-        reader.read(path, alone=len(set(paths)) == 1)
+        reader.read(path, is_only_input=len(set(paths)) == 1)
     masks = reader.configurations.masks()
-    scans = [_masked_scan(scan, masks) for scan in reader.scanner.scans()]
+    scans = [masked_scan(scan, masks) for scan in reader.scanner.scans()]
     logs = [
         ScannedLog(
             scan, basename(folder), [(now, reader.zones[folder])] if folder in reader.zones else ()
         )
-        for scan, (_, folder, _) in zip(scans, reader.places, strict=True)
+        for scan, (_, folder, _) in zip(scans, reader.log_places, strict=True)
     ]
     node_logs = sort_by_node(logs, reader.names, now)
     # The inputs that have a log with at least one dated line. Every other input gets an explanation.
-    with_lines = {place[0] for scan, place in zip(scans, reader.places, strict=True) if scan.text}
-    for path in (path for path in dict.fromkeys(paths) if path not in with_lines | reader.done):
+    with_lines = {
+        place[0] for scan, place in zip(scans, reader.log_places, strict=True) if scan.text
+    }
+    for path in (
+        path for path in dict.fromkeys(paths) if path not in with_lines | reader.explained_inputs
+    ):
         if with_lines and basename(path) == "corosync.conf":
             continue
-        heads = (head for input_path, _, head in reader.places if input_path == path)
-        reader.gaps.append(f"{STDIN if path == '-' else path}: {_explain_missing_log(path, heads)}")
+        heads = (head for input_path, _, head in reader.log_places if input_path == path)
+        reader.gaps.append(f"{STDIN if path == '-' else path}: {explain_missing_log(path, heads)}")
     # An input without any readable log has its explanation already.
     damage = [gap for path, gap in reader.damage if path in with_lines]
     reader.gaps[:0] = damage
@@ -156,7 +160,7 @@ def read_log_files(
     )
 
 
-def _masked_scan(scan: Scan, masks: Masks) -> Scan:
+def masked_scan(scan: Scan, masks: Masks) -> Scan:
     """Returns a scan without the known passwords, before any of its lines is shortened or split up."""
     if not masks.in_messages:
         return scan
@@ -169,11 +173,11 @@ def _masked_scan(scan: Scan, masks: Masks) -> Scan:
     return scan._replace(text=text.encode())
 
 
-def _is_saved_facts(head: bytes) -> bool:
+def is_saved_facts(head: bytes) -> bool:
     return b'"hadoctor-facts' in head[:200]
 
 
-class _Configurations:
+class NearbyConfigurations:
     """The configurations next to the logs, or pasted among them. An agent may have logged their passwords."""
 
     def __init__(self) -> None:
@@ -186,7 +190,7 @@ class _Configurations:
         """Yields the chunks of a file, and keeps the configurations in them."""
         last_line, is_saved = b"\n", False
         for number, chunk in enumerate(content):
-            is_saved = is_saved if number else _is_saved_facts(chunk)
+            is_saved = is_saved if number else is_saved_facts(chunk)
             if b"<nvpair" in chunk or b"<nvpair" in last_line:
                 self._add_xml(last_line + chunk)
             # Telling crm and pcs text from a log is too slow for the whole of a large file. Saved facts
@@ -199,7 +203,7 @@ class _Configurations:
 
     def _add_xml(self, data: bytes) -> None:
         for line in _XML_LINE.findall(data):
-            if line not in self._xml_lines and self._size < _MAX_CONFIGURATION_SIZE:
+            if line not in self._xml_lines and self._size < MAX_CONFIGURATION_SIZE:
                 self._xml_lines[line] = None
                 self._size += len(line)
 
@@ -207,7 +211,7 @@ class _Configurations:
         # The log lines are left out first, as splitting them into parts is slow.
         lines = (line for line in data.split(b"\n") if not re.match(rb".{0,40}\d:\d\d:\d\d", line))
         text = b"\n".join(lines)
-        if self._size < _MAX_CONFIGURATION_SIZE and (b"://" in text or mentions_secret(text)):
+        if self._size < MAX_CONFIGURATION_SIZE and (b"://" in text or mentions_secret(text)):
             from hadoctor.collect.pasted.part import plain_lines
             from hadoctor.collect.pasted.split import split
 
@@ -227,7 +231,7 @@ class _LogReader:
 
     def __init__(self, scanner: Scanner, progress: Callable[[int], None]) -> None:
         self.scanner, self._progress = scanner, progress
-        self.places: list[tuple[str, str, bytes]] = []
+        self.log_places: list[tuple[str, str, bytes]] = []
         """For each log: the input that contains it, the folder of its node, and its first bytes."""
         self.names: dict[str, str] = {}
         """The node names by node ID, from every corosync.conf that was found."""
@@ -241,22 +245,21 @@ class _LogReader:
         """For each log that has lost text or times: the input that contains it, and a message."""
         self.files: list[str] = []
         """The possible paths of the logs that were read, so that `--output` does not overwrite one."""
-        self.done: set[str] = set()
+        self.explained_inputs: set[str] = set()
         """The inputs that already have a message in `gaps`."""
-        self.configurations = _Configurations()
+        self.configurations = NearbyConfigurations()
         self._scheduler_inputs = 0
         self._excerpts: dict[str, deque[bytes]] = {}
         """The text around the last failed actions, by the name of the log."""
         self._input = ""
         """The path of the input that is being read."""
 
-    def read(self, path: str, *, alone: bool) -> None:
-        """Reads one input. `alone` means that it is the only one, so the names of its files need no
-        prefix."""
+    def read(self, path: str, *, is_only_input: bool) -> None:
+        """Reads one input. If it is the only one, the names of its files need no prefix."""
         self._input, name = path, STDIN if path == "-" else path
         try:
             if os.path.isdir(path):
-                prefix = "" if alone else os.path.join(path, "")
+                prefix = "" if is_only_input else os.path.join(path, "")
                 self._entries(archive.folder_entries(path), prefix, None, 0)
                 return
             # A pipe, such as <(journalctl), is read like standard input.
@@ -275,15 +278,15 @@ class _LogReader:
                 content = chain(
                     chunks(BytesIO(head).read), chunks(file.read) if len(head) == MIB else ()
                 )
-                prefix = "" if alone else f"{name}/"
+                prefix = "" if is_only_input else f"{name}/"
                 if regular and head.startswith(archive.ZIP_MAGIC):
                     file.seek(0)
                     self._entries(archive.entries(file, budget), prefix, budget, 0)
                 elif archive.is_archive(head):
                     self._entries(archive.tar_entries(content, budget), prefix, budget, 0)
                 else:
-                    written = status.st_mtime if regular else 0
-                    self._file(name, content, written, budget, by_content=False)
+                    modified = status.st_mtime if regular else 0
+                    self._file(name, content, modified, budget, must_look_like_log=False)
         except (OSError, UnpackError) as error:
             self._failed(name, error)
 
@@ -306,7 +309,9 @@ class _LogReader:
                         inner = archive.tar_entries(entry.content, file_budget)
                         self._entries(inner, f"{name}/", file_budget, depth + 1)
                 elif _LOG_NAME.fullmatch(base) and "/etc/" not in f"/{entry.name}":
-                    self._file(name, entry.content, entry.modified, file_budget, by_content=False)
+                    self._file(
+                        name, entry.content, entry.modified, file_budget, must_look_like_log=False
+                    )
                 elif base == "corosync.conf" or _TIME_ZONE_FILE.fullmatch(base):
                     self._read_metadata(
                         name, b"".join(entry.content) if entry.size < _MAX_METADATA_SIZE else b""
@@ -320,7 +325,9 @@ class _LogReader:
                     and entry.name.count("/") < 3
                     and not _NON_LOG_NAME.fullmatch(base)
                 ):
-                    self._file(name, entry.content, entry.modified, file_budget, by_content=True)
+                    self._file(
+                        name, entry.content, entry.modified, file_budget, must_look_like_log=True
+                    )
             except (OSError, UnpackError) as error:
                 if budget and budget.exceeded:
                     raise
@@ -339,38 +346,37 @@ class _LogReader:
         self,
         name: str,
         packed: Iterator[bytes],
-        written: float,
+        modified: float,
         budget: UnpackBudget,
         *,
-        by_content: bool,
+        must_look_like_log: bool,
     ) -> None:
-        """Reads one file, whose modification time is `written`. `by_content` means that its name does not
-        identify it as a log."""
+        """Reads one file. It `must_look_like_log` if its name does not identify it as one."""
         content, alterations = restored_stream(self._counted(packed, budget))
         head, content = peek(self.configurations.collecting(content))
         # The magic number of zstd.
         if head.startswith(b"\x28\xb5\x2f\xfd"):
             raise UnpackError("the compression method is not supported: unpack it first")
-        if _is_saved_facts(head):
+        if is_saved_facts(head):
             self._read_saved_facts(name, content)
         elif basename(name) == "corosync.conf":
             self._read_metadata(name, next(content, b""))
-            # It is listed as an empty log, so that `_explain_missing_log` sees its first bytes.
-            self.places.append((self._input, "", head[:2048]))
+            # It is listed as an empty log, so that `explain_missing_log` sees its first bytes.
+            self.log_places.append((self._input, "", head[:2048]))
             self.scanner.add(name, ())
-        elif not by_content or has_times(head) or _unknown_month(head):
+        elif not must_look_like_log or has_times(head) or unknown_month(head):
             # supportconfig puts logs and other output into one file.
             if basename(name) not in ("ha.txt", "boot.txt") and (
-                damage := _describe_damage(head, alterations)
+                damage := describe_damage(head, alterations)
             ):
                 self.damage.append((self._input, f"{name}: {damage}"))
-            self.places.append(
+            self.log_places.append(
                 (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
             )
             # The name is either a path itself, or relative to the input folder, so both are recorded.
             self.files += [name, os.path.join(self._input, name)]
             kept = self._excerpts[name] = deque(maxlen=_MAX_EXCERPTS)
-            self.scanner.add(name, _keeping_failures(content, kept), written)
+            self.scanner.add(name, _keeping_failures(content, kept), modified)
         elif b"<nvpair" in head:
             # Reading the rest of a CIB passes it to `self.configurations`.
             deque(content, maxlen=0)
@@ -422,7 +428,7 @@ class _LogReader:
         if isinstance(recent := node.facts.get(RecentLog), RecentLog):
             self.saved.append(recent.of_node(node.name))
             self.gaps.append(f"{name}: saved facts have only the log lines of the latest trouble")
-            self.done.add(self._input)
+            self.explained_inputs.add(self._input)
             return
         log = node.facts.get(Log)
         if not isinstance(log, Log) or not log.events:
@@ -447,12 +453,12 @@ class _LogReader:
         )
         self.saved.append(NodeLog(short_name(node.name), tuple(reparsed), names=log.names))
         self.gaps.append(f"{name}: saved facts have only a few kinds of log lines")
-        self.done.add(self._input)
+        self.explained_inputs.add(self._input)
 
     def _failed(self, name: str, error: OSError | UnpackError) -> None:
         why = (error.strerror or str(error)).lower() if isinstance(error, OSError) else error
         self.gaps.append(f"{name}: {why}")
-        self.done.add(self._input)
+        self.explained_inputs.add(self._input)
 
 
 def _keeping_failures(content: Iterator[bytes], excerpts: deque[bytes]) -> Iterator[bytes]:
@@ -480,14 +486,14 @@ def _node_folder(name: str, *, is_input: bool) -> str:
     return folder if folder and not is_input else base.partition(".")[0] or "unnamed"
 
 
-def _describe_damage(head: bytes, alterations: Sequence[Alteration]) -> str:
+def describe_damage(head: bytes, alterations: Sequence[Alteration]) -> str:
     """Returns why messages of a log may be missed, and what to do; empty if all of it can be read."""
     remedy = f"give the original file, or the output of '{EXPORT_COMMAND}'"
     if Alteration.CUT in alterations:
         return Alteration.CUT.value
     if re.search(rb"(?m)^(?: {4})?MESSAGE=", head) and re.search(rb"(?m)^(?: {4})?_BOOT_ID=", head):
         return f"journalctl's modes 'verbose' and 'export' are not read; {remedy}"
-    if month := _unknown_month(head):
+    if month := unknown_month(head):
         return f"unknown month {month!r}; give the output of '{EXPORT_COMMAND}'"
     timed, untimed = count_log_lines(head)
     if len(untimed) >= 3 and 4 * len(untimed) > timed:
@@ -497,7 +503,7 @@ def _describe_damage(head: bytes, alterations: Sequence[Alteration]) -> str:
     return ""
 
 
-def _unknown_month(head: bytes) -> str:
+def unknown_month(head: bytes) -> str:
     """Returns the first name of a month in a log that `parse_stamp` does not know; empty if there is none."""
     stamps = re.finditer(
         rf"(?m)^({MONTH}|[^\s\d!-~]{{1,12}})\.? {{1,5}}\d\d? [0-2]\d:\d\d:\d\d(?= \S+ \S+[:\]] )",
@@ -506,7 +512,7 @@ def _unknown_month(head: bytes) -> str:
     return next((stamp[1] for stamp in stamps if not parse_stamp(stamp[0])), "")
 
 
-def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
+def explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
     """Returns advice for an input that has no log line with a time."""
     head = next(filter(None, heads), b"")
     if os.path.isdir(path) and not head:
@@ -522,15 +528,12 @@ def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
         return "a configuration, not a log; use 'hadoctor check'"
     if re.search(rb"Cluster Summary|Current DC|Quorum information|Cluster name:", head):
         return "status output, not a log; give pacemaker.log, syslog or a bundle"
-    if _unknown_month(head):
-        return _describe_damage(head, ())
+    if unknown_month(head):
+        return describe_damage(head, ())
     return (
         f"no log line with a time; give pacemaker.log, syslog, a bundle"
         f" or the output of '{EXPORT_COMMAND}'"
     )
-
-
-# The logs of running nodes.
 
 
 class LiveLogs(NamedTuple):
@@ -557,10 +560,10 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
     if not isinstance(logs, Unknown):
         # Another node has masked its answers already.
         cib = (
-            world.read(CIB_PATH, _MAX_CONFIGURATION_SIZE) if isinstance(world, DirectWorld) else b""
+            world.read(CIB_PATH, MAX_CONFIGURATION_SIZE) if isinstance(world, DirectWorld) else b""
         )
         masks = configuration_masks([] if isinstance(cib, Unknown) else [cib])
-        logs = logs._replace(scans=tuple(_masked_scan(scan, masks) for scan in logs.scans))
+        logs = logs._replace(scans=tuple(masked_scan(scan, masks) for scan in logs.scans))
         answer = LiveLogs(logs, names, without_passwords(_read_actions(world, logs), masks))
     return NodeSnapshot(short_name(name), world.now(), {}, {LiveLogs: answer})
 

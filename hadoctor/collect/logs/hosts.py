@@ -1,8 +1,4 @@
-"""Dates the lines of logs, sorts them by node and turns them into events. Also parses `--since` and
-`--until`.
-
-The input is a `Scan` of each log: the lines that the scanner has kept, each with a mark that says why (see
-`ScannedLine.kind`)."""
+"""Sorts the lines that the scanner has kept of each log by node, and turns them into events."""
 
 from __future__ import annotations
 
@@ -100,7 +96,7 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
     """Sorts the lines of the logs by node, and turns them into events. `names` maps node IDs to names."""
     dated_logs = as_logged = date_lines([log.scan for log in logs], now)
     if not any(log.zones for log in logs):
-        dated_logs = _without_clock_changes(as_logged)
+        dated_logs = without_clock_changes(as_logged)
     hosts = [_line_hosts(lines) for lines in dated_logs]
     members: dict[str, set[str]] = defaultdict(set)
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
@@ -255,8 +251,6 @@ def _skipped_ranges(origin: str, marks: Sequence[tuple[str, float]]) -> Iterator
             yield CoveredPeriod(origin, min(times), max(times))
 
 
-# Years and time zones for the lines that do not state them.
-
 Zones = Sequence[tuple[float, int]]
 """UTC offsets over time, sorted: pairs of a local time and the offset then, in seconds east of UTC."""
 _SCANNED_LINE = re.compile(r"(\d{1,12})(.)(.*)")
@@ -296,15 +290,15 @@ def date_lines(scans: Sequence[Scan], now: float) -> list[list[ScannedLine]]:
     ]
 
 
-def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
+def infer_zones(lines: Sequence[ScannedLine], reported_zones: Zones) -> Zones:
     """Returns the time zones for those lines of one node that state none.
 
     The best evidence is a message that appears in two logs, once with a zone and once without: the
     difference between its times is the offset. The zones that other lines state are the last resort,
-    because journalctl can print in any zone. `known` are the zones that the node itself reports."""
+    because journalctl can print in any zone. `reported_zones` come from the node itself."""
     with_zone = [line for line in lines if line.stamp.zone is not None]
-    if len(with_zone) == len(lines) and known:
-        return known
+    if len(with_zone) == len(lines) and reported_zones:
+        return reported_zones
     messages = [line for line in with_zone if line.kind == CLUE_MARK]
     counts = Counter(map(_message_key, messages))
     times = {
@@ -312,15 +306,17 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
         for message in messages
     }
     inferred = []
-    for line in lines if messages else ():
+    for line in lines:
         if (
-            line.stamp.zone is None
+            messages
+            and line.stamp.zone is None
             and line.kind == CLUE_MARK
             and counts[key := _message_key(line)] == 1
         ):
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
             # No time zone is more than 14 hours from UTC.
-            inferred += [(line.record.time, zone)] if abs(zone) <= 14 * 3600 else []
+            if abs(zone) <= 14 * 3600:
+                inferred.append((line.record.time, zone))
     # A periodic message can be paired with another occurrence of itself, which gives a wrong offset. So an
     # offset only counts if at least three pairs, or half of all pairs, show it.
     frequency = Counter(zone for _, zone in inferred)
@@ -333,21 +329,22 @@ def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     stated = (
         (line.record.time, line.stamp.zone or 0) for line in with_zone if line.stamp.year > 1970
     )
-    return sorted(inferred) or known or sorted(stated)
+    return sorted(inferred) or reported_zones or sorted(stated)
 
 
-def utc_time(line: ScannedLine, known: Zones) -> float:
+def utc_time(line: ScannedLine, zones: Zones) -> float:
     """Returns the time of a line in UTC. Uses the nearest zone in time, as summer time may begin or end in
     a log."""
-    # `wall` is the local time, read as if it were UTC.
-    wall, zone = line.record.time, line.stamp.zone
-    if zone is None and known:
-        index = bisect_left(known, (wall,))
-        zone = min(known[max(0, index - 1) : index + 1], key=lambda pair: abs(pair[0] - wall))[1]
-    return wall - (zone or 0)
+    local_time, zone = line.record.time, line.stamp.zone
+    if zone is None and zones:
+        index = bisect_left(zones, (local_time,))
+        zone = min(
+            zones[max(0, index - 1) : index + 1], key=lambda pair: abs(pair[0] - local_time)
+        )[1]
+    return local_time - (zone or 0)
 
 
-def _without_clock_changes(logs: list[list[ScannedLine]]) -> list[list[ScannedLine]]:
+def without_clock_changes(logs: list[list[ScannedLine]]) -> list[list[ScannedLine]]:
     """Moves the lines just after the beginning or end of summer time by an hour, so that an incident stays in
     one piece. Logs with a time zone need no such guess."""
     if any(line.stamp.zone is not None for lines in logs for line in lines):
@@ -409,27 +406,29 @@ def _stated_time(lines: Sequence[ScannedLine]) -> float:
         # The line gets the year that puts it at most 30 days after the date in its message. If it is then
         # more than a day before that date, the date is long past and says nothing about the year.
         if mentioned and mentioned - DAY < (
-            wall := line.stamp.seconds_as_utc(mentioned + 30 * DAY)
+            local_time := line.stamp.seconds_as_utc(mentioned + 30 * DAY)
         ):
-            return wall
+            return local_time
     return 0
 
 
 def _latest_possible_time(
-    lines: Sequence[ScannedLine], written: float, anchor: float, now: float
+    lines: Sequence[ScannedLine], modified: float, anchor: float, now: float
 ) -> float:
     """Returns an upper bound for the time of a log's last line, from which `_add_years` derives the years.
 
-    Copying a file changes its modification time `written`. So `anchor`, a time from the other logs (0 if
+    Copying a file changes its modification time. So `anchor`, a time from the other logs (0 if
     there is none), takes precedence, unless this log was rotated before that time."""
     if not anchor:
-        return (written or now) + DAY
+        return (modified or now) + DAY
     # A rotated log was last modified before the anchor, and within a day of its last line.
     rotated = (
-        lines and written < anchor and written - lines[-1].stamp.seconds_as_utc(written + DAY) < DAY
+        lines
+        and modified < anchor
+        and modified - lines[-1].stamp.seconds_as_utc(modified + DAY) < DAY
     )
     # Any other log ends within half a year (183 days) of the anchor, and not far in the future.
-    return written + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _MAX_DISORDER)
+    return modified + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _MAX_DISORDER)
 
 
 def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]:
@@ -437,9 +436,11 @@ def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]
     log."""
     dated_lines = []
     for line in reversed(lines):
-        if wall := line.stamp.seconds_as_utc(latest):
-            dated_lines.append(ScannedLine(line.kind, line.stamp, line.record._replace(time=wall)))
-            latest = latest if line.stamp.year else wall + _MAX_DISORDER
+        if local_time := line.stamp.seconds_as_utc(latest):
+            dated_lines.append(
+                ScannedLine(line.kind, line.stamp, line.record._replace(time=local_time))
+            )
+            latest = latest if line.stamp.year else local_time + _MAX_DISORDER
     return dated_lines[::-1]
 
 
@@ -450,8 +451,6 @@ def _message_key(line: ScannedLine) -> tuple[int, str]:
     # `|` are left out.
     return int(line.record.time) % QUARTER_HOUR, line.record.line.partition(" | ")[0].rstrip()[-24:]
 
-
-# The period that the user selects with --since and --until.
 
 TIME_EXAMPLES = (
     "'2026-12-25', '2026-12-25 03:10', 'Dec 25 03:10', '03:10', 'yesterday', '2h' or '3 days ago'"
@@ -472,10 +471,10 @@ _WALL_CLOCK = re.compile(
 )
 
 
-def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = False) -> float:
+def parse_moment(text: str, now: float, zone: int, logs_end: float, *, end: bool = False) -> float:
     """Parses a time into seconds since the epoch. Raises ValueError.
 
-    `zone` is the UTC offset of the logs. `last` is the time at which they end, which supplies a missing
+    `zone` is the UTC offset of the logs. The time at which they end supplies a missing
     year or day. With `end`, a day without a time means the end of that day."""
     text = " ".join(text.lower().split())
     if text == "now":
@@ -492,9 +491,11 @@ def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = F
     clock = f"{(match['clock'] or '00:00').zfill(5)}{match['second'] or ':00'}"
     zone_text = (match["zone"] or "").replace("utc", "z").upper()
     # A date without a year is taken to be at most 30 days after the end of the logs.
-    day, latest = match["day"], last + zone + 30 * DAY
+    day, latest = match["day"], logs_end + zone + 30 * DAY
     if day in (None, "today", "yesterday"):
-        near = (now if day else last) + zone - DAY * (day == "yesterday")
+        near = (now if day else logs_end) + zone
+        if day == "yesterday":
+            near -= DAY
         day = f"{datetime.fromtimestamp(near, timezone.utc):%Y-%m-%d}"
     # `parse_stamp` reads timestamps of logs, so the name of a month is cut to three letters.
     timed = parse_stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{zone_text} ")
@@ -502,9 +503,9 @@ def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = F
     if not timed or not timed.seconds_as_utc(latest) or max(clock[3], clock[6]) > "5":
         raise ValueError(text)
     when = timed.seconds_as_utc(latest) - (zone if timed.zone is None else timed.zone)
-    if not match["day"] and not end and when > last:
+    if not match["day"] and not end and when > logs_end:
         return when - DAY
-    return when + DAY * (end and not match["clock"])
+    return when + DAY if end and not match["clock"] else when
 
 
 class Period(NamedTuple):
@@ -515,17 +516,17 @@ class Period(NamedTuple):
     length: float = 0
     """The length in seconds if `since` is empty; 0 for no limit."""
 
-    def limits(self, now: float, zone: int, last: float) -> tuple[float, float]:
+    def limits(self, now: float, zone: int, logs_end: float) -> tuple[float, float]:
         """Returns the start and the end in seconds since the epoch, with 0 for an open end."""
-        until = parse_moment(self.until, now, zone, last, end=True) if self.until else 0
+        until = parse_moment(self.until, now, zone, logs_end, end=True) if self.until else 0
         if self.since and _is_time_of_day(self.until):
             # An `until` without a day is the first such time after `since`, as in 23:00 to 01:00.
-            since = parse_moment(self.since, now, zone, last)
+            since = parse_moment(self.since, now, zone, logs_end)
             until = parse_moment(self.until, now, zone, since, end=True)
-            return since, until + DAY * (until < since)
+            return since, until + DAY if until < since else until
         if not self.since:
             return self.length and (until or now) - self.length, until
-        return parse_moment(self.since, now, zone, until or last), until
+        return parse_moment(self.since, now, zone, until or logs_end), until
 
     def to_read(self, now: float, *, live: bool) -> tuple[float, float]:
         """Returns the limits for reading logs, with a margin.

@@ -58,7 +58,8 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             node = listed[0].name if text.startswith("Node") else ""
             # pcs lists corosync's view of the nodes under a heading of its own. Only Pacemaker's view
             # counts.
-            node_states += () if "corosync" in section else listed
+            if "corosync" not in section:
+                node_states += listed
         elif resources.take(text, indent, node):
             continue
         elif failed := parse_failure(text):
@@ -79,7 +80,7 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             unparsed.append(text)
     lacks_device = re.search(f"{NO_FENCING}|since no STONITH resources", status_text)
     dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
-    # A paste may lack any of these sections. The empty ones are listed in `unshown`, as they are unknown.
+    # A paste may lack any of these sections, so an empty one is unknown.
     shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}
     state = ClusterState(
         dc[1] if dc and dc[1] != "NONE" else "",
@@ -98,7 +99,6 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             for instance in instances
             if instance.is_in_transition
         ),
-        # These are the failed probes that keep a resource off a node.
         unfit=tuple(resources.failed_probes),
         attributes=relevant_attributes(attributes),
         lacks_fence_device=bool(lacks_device),
@@ -139,8 +139,6 @@ def _in_maintenance(text: str) -> bool:
     after it."""
     return "Resource management is DISABLED" in text and "will keep all" not in text
 
-
-# Failed actions, in the three wordings of crm_mon.
 
 _ID = r"(?P<id>[\w.:<>*-]{1,200}?)"
 _TASK = (
@@ -236,8 +234,6 @@ def _exit_reason(text: str, *, enclosed: bool) -> str:
     return _first_group(text, "^: (.*)" if enclosed else r"^ \((.*)").removesuffix(")")
 
 
-# The nodes, as crm_mon and `pcs status nodes` list them.
-
 NODE_LIST = (
     r"(?P<kind>Remote|Guest)?(?P<state>Online|OFFLINE|Offline|Standby|Maintenance)"
     r"(?: with resource\(s\) running)?:(?P<names> ?\[.*|(?: [\w.@-]+)*$)"
@@ -278,8 +274,6 @@ def parse_names(text: str) -> list[str]:
     words = text.partition("]")[0].replace("[", " ").split()
     return [word.partition("@")[0] for word in words if re.match(r"[^\W_]|<\w|\*\*", word)]
 
-
-# The list of resources, with its groups, clones and bundles.
 
 PRIMITIVE = (
     # The replica of a bundle may have its address after its ID.
@@ -329,7 +323,7 @@ class ResourceListParser:
         self.failed_probes: list[Failure] = []
         """The probes that have failed in a way that keeps a resource off a node, such as "not installed"."""
         self._found: list[ResourceState] = []
-        self._open: list[_Container] = []
+        self._open_containers: list[_Container] = []
         """The containers that the next resource may belong to, the outermost first."""
         self._empty = False
         """Whether the innermost container has no member yet. The next resource is then its first."""
@@ -340,7 +334,7 @@ class ResourceListParser:
         if match := re.match(CONTAINER, entry):
             self._enter(match, indent)
         elif match := re.match(CLONE_INSTANCES, entry):
-            self._copies(_ROLES[match[1]], match[2] or "", parse_names(match[3]))
+            self._add_clone_instances(_ROLES[match[1]], match[2] or "", parse_names(match[3]))
         elif match := re.match(PRIMITIVE, entry):
             self._primitive(match, indent, node)
         return match is not None
@@ -371,17 +365,19 @@ class ResourceListParser:
         kind = "group" if "Group" in words else "clone" if words.endswith("Set") else "bundle"
         # A group with an instance number, such as `g:0`, is inside the clone that is open.
         cloned = kind == "group" and without_instance_number(match["id"]) != match["id"]
-        self._open = self._open[: _MAX_DEPTH - 1] if cloned else []
+        self._open_containers = self._open_containers[: _MAX_DEPTH - 1] if cloned else []
         flags = _flags(match.string[match.end() :])
-        self._open.append(_Container(match["id"], kind, match["child"] or "", flags, indent))
+        self._open_containers.append(
+            _Container(match["id"], kind, match["child"] or "", flags, indent)
+        )
         self._empty = True
 
-    def _copies(self, role: str, flag: str, nodes: list[str]) -> None:
+    def _add_clone_instances(self, role: str, flag: str, nodes: list[str]) -> None:
         """Adds the instances of the current clone from a line such as `Started: [ a b ]`."""
-        self._open, self._empty = self._open[:1], False
-        if not self._open or self._open[0].kind != "clone":
+        self._open_containers, self._empty = self._open_containers[:1], False
+        if not self._open_containers or self._open_containers[0].kind != "clone":
             return
-        clone = self._open[0]
+        clone = self._open_containers[0]
         for node in nodes:
             name = clone.child or clone.id
             self._add(name, "", role, () if role == "Stopped" else (node,), frozenset({flag}))
@@ -394,8 +390,12 @@ class ResourceListParser:
         """Adds the resource on a line that matches `PRIMITIVE`, and closes the containers that it is not
         in."""
         name, remainder = match["id"], match.string[match.end() :]
-        while self._open and not self._empty and not _is_member(self._open[-1], name, indent):
-            self._open.pop()
+        while (
+            self._open_containers
+            and not self._empty
+            and not _is_member(self._open_containers[-1], name, indent)
+        ):
+            self._open_containers.pop()
         self._empty = False
         words = parse_names(re.sub(r"\([^()]*\)|[][]", " ", remainder))
         marks = {word for word in words if word in ("FAILED", "ORPHANED", "REMOVED")}
@@ -407,9 +407,14 @@ class ResourceListParser:
         nodes = [] if role == "Stopped" else nodes or [node or UNKNOWN_NODE]
         # The replicas of a bundle are named BUNDLE-0, BUNDLE-1 and so on, and are recorded under the
         # bundle's ID. Their remote connections have the same names, and keep them.
-        if self._open and re.fullmatch(r"\d+", name.removeprefix(f"{self._open[0].id}-")):
-            replica = self._open[0].kind == "bundle" and "pacemaker:remote" not in match["agent"]
-            name = self._open[0].id if replica else name
+        if self._open_containers and re.fullmatch(
+            r"\d+", name.removeprefix(f"{self._open_containers[0].id}-")
+        ):
+            replica = (
+                self._open_containers[0].kind == "bundle"
+                and "pacemaker:remote" not in match["agent"]
+            )
+            name = self._open_containers[0].id if replica else name
         flags = _flags(remainder) | marks
         agent = match["agent"].replace("::", ":").replace(" ", "")
         self._add(name, agent, role or "Started", tuple(nodes), flags)
@@ -422,7 +427,9 @@ class ResourceListParser:
     def _add(
         self, name: str, agent: str, role: str, nodes: tuple[str, ...], flags: frozenset[str]
     ) -> None:
-        outer_flags = frozenset(flag for container in self._open for flag in container.flags)
+        outer_flags = frozenset(
+            flag for container in self._open_containers for flag in container.flags
+        )
         target = next(
             (flag.partition(":")[2] for flag in flags if flag.startswith("target-role:")), ""
         )
@@ -438,9 +445,8 @@ class ResourceListParser:
                 managed=not (flags | outer_flags) & {"unmanaged", "maintenance", "blocked"},
                 failed="FAILED" in flags,
                 ignored="failure ignored" in flags,
-                # This is the kind of the innermost container: group, clone or bundle.
-                around=self._open[-1].kind if self._open else "",
-                parents=tuple(container.id for container in self._open),
+                around=self._open_containers[-1].kind if self._open_containers else "",
+                parents=tuple(container.id for container in self._open_containers),
                 disabled="disabled" in outer_flags,
             )
         )
@@ -458,8 +464,6 @@ def _flags(text: str) -> frozenset[str]:
         flag.strip() for group in re.findall(r"\(([^()]*)\)", text) for flag in group.split(",")
     )
 
-
-# Entries: the lines of a status, with wrapped lines joined and bullets removed.
 
 BULLET = r"[\s_]{0,40}(?:[*+•-]\s{1,8}|\*{1,2}(?=\w))?"
 HEADING = (

@@ -1,8 +1,5 @@
 """Extracts the configurations from a pasted text. An incomplete configuration is judged only by what it
-shows.
-
-A part is a run of pasted lines of one kind, such as the output of one command. A blanked value is one that
-the author has hidden, as in `10.0.x.x` or `***`."""
+shows."""
 
 from __future__ import annotations
 
@@ -205,9 +202,6 @@ def _keep_lines(lines: list[str]) -> tuple[list[str], bool]:
 
 _REPAIR_FUNCTIONS = {CONF: _repair_corosync, CRM: _repair_crm}
 """By notation, a function that returns lines that parse, and whether some are missing."""
-
-
-# How `hadoctor check` treats a text that has more than a configuration, or only a part of one.
 
 
 class MixedInput(NamedTuple):

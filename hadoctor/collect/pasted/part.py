@@ -1,5 +1,4 @@
-"""The parts of a pasted text and their readers. Also removes markup from its lines, and recognises
-prompts."""
+"""Defines the parts of a pasted text, and the readers that recognise them."""
 
 from __future__ import annotations
 
@@ -70,8 +69,6 @@ class LocatedPart(NamedTuple):
     file: bool = False
     """Whether it is a whole file with the name of a configuration."""
 
-
-# The lines of a pasted text as they were on the terminal, and the prompts among them.
 
 FENCE = "```"
 """Represents the beginning or end of a code block in any markup."""

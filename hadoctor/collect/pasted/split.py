@@ -42,7 +42,6 @@ class _PartKind(NamedTuple):
         """Returns whether the line can belong to a part of this kind."""
         bare = line.lstrip()[:PREFIX_LENGTH]
         continues = self.further.match(line[:PREFIX_LENGTH]) or self.further.match(bare)
-        # GAP matches a line such as `...`, with which people mark what they have left out.
         return bool(continues or self.begins(line) or GAP.match(bare))
 
 
@@ -57,7 +56,7 @@ def _kinds() -> tuple[_PartKind, ...]:
 
 
 def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
-    """Yields each part with its reader, and leaves out prose. `lines` come from `part.plain_lines`."""
+    """Yields each part with its reader, and leaves out prose. `lines` come from `plain_lines`."""
     index, node, command = 0, "", ""
     while index < len(lines):
         line = lines[index]
@@ -121,9 +120,7 @@ def _take_part(
 
     `command_known` means that the command that printed the part is known, so any line may belong to it."""
     part_lines, end = [lines[start]], start + 1
-    # `joined` counts the wrapped lines that were appended to the last line. `padding` counts the blank
-    # lines that have yet to replace wrapped lines.
-    joined = padding = 0
+    joined_lines = owed_blank_lines = 0
     while end < len(lines) and not _ends_part(line := lines[end]):
         before, wrapped = lines[end - 1], False
         if line and not kind.has(line):
@@ -132,25 +129,24 @@ def _take_part(
             if _kind_begun_by(line):
                 if not command_known or not before or not _continues_after(kind, lines, end):
                     break
-            # Only the readers of configurations have a `notation`.
             elif kind.reader.notation and before in ("", "}") and PROSE.match(line):
                 break
             else:
-                wrapped = joined < MAX_STRAY_LINES and _is_wrapped(before, line)
+                wrapped = joined_lines < MAX_STRAY_LINES and _is_wrapped(before, line)
                 if not (
                     wrapped or command_known or (before and _continues_after(kind, lines, end))
                 ):
                     break
         if wrapped:
             part_lines[-1] += ("" if len(before) in TERMINAL_WIDTHS else " ") + line
-            joined, padding = joined + 1, padding + 1
+            joined_lines, owed_blank_lines = joined_lines + 1, owed_blank_lines + 1
         else:
             if kind.reader.notation and not part_lines[-1].endswith("\\"):
                 # Blank lines replace the joined ones, so that later statements keep their line numbers.
-                part_lines += [""] * padding
-                padding = 0
+                part_lines += [""] * owed_blank_lines
+                owed_blank_lines = 0
             part_lines.append(line)
-            joined = 0
+            joined_lines = 0
         end += 1
     return part_lines, end
 

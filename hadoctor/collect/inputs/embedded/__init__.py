@@ -1,11 +1,14 @@
-"""Configurations within other files: scripts, documents and playbooks.
+"""Extracts the configurations within other files: scripts, documents and playbooks.
 
-Each reader extracts the configurations from its kind of file, as plain texts whose positions map back to
-that file (`syntax/derived.py`). Nothing is ever executed.
+Each reader extracts the configurations from its kind of file, as plain texts whose positions map back
+to that file (`syntax/derived.py`). Nothing is ever executed.
 
-* `script`, `document` and `playbook` are the readers.
-* `modules` has the pcs commands that Ansible's modules run.
-* `flow` works out which commands a shell text would run."""
+* `script` reads shell text. `script_text` prepares it, and `shell_flow` works out which commands would
+  run, with `shell_expansion` and `wrappers`. `script_parts` sorts these into configurations, and
+  `script_faults` finds what a shell would not run as it is meant.
+* `document` reads the `code_blocks` of a document.
+* `playbook` reads `ansible_tasks`, those of their `ansible_role`, and `yaml_values`. `ansible_modules`
+  has the pcs commands that modules run, in the notation of `command_forms`."""
 
 from __future__ import annotations
 

@@ -1,8 +1,6 @@
 """Extracts the configurations from the code blocks of a document.
 
-All commands together form one script. Every other configuration is a separate example. Texts are built from
-pieces, each of which has its start and end in the document, so that findings can point there. A `Step` is the
-commands of one block, with a flag that says whether they may be skipped."""
+All commands together form one script. Every other configuration is a separate example."""
 
 from __future__ import annotations
 
@@ -61,7 +59,7 @@ _OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mer
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations in the code blocks, or else those of the commands in the running text."""
-    return _parts_in_blocks(source, _code_blocks(source)) or _parts_in_blocks(
+    return _parts_in_blocks(source, code_blocks(source)) or _parts_in_blocks(
         source, list(_unmarked_commands(source))
     )
 
@@ -69,25 +67,25 @@ def parts(source: Source) -> list[EmbeddedPart]:
 def commands(source: Source) -> tuple[Source, list[Step]]:
     """Returns the code of a document, and the commands in each of its blocks. No block is marked as
     optional."""
-    code, steps, _ = _join_blocks(source, _code_blocks(source) or list(_unmarked_commands(source)))
+    code, steps, _ = _join_blocks(source, code_blocks(source) or list(_unmarked_commands(source)))
     return code, [(pieces, False) for pieces, _ in steps]
 
 
 def configuration_in(code: Source) -> EmbeddedPart | None:
     """Returns the configuration that a text shows, if any."""
-    return _example(code, list(_logical_lines(code, 0, len(code.data))), cut=False)
+    return _example(code, list(_logical_lines(code, 0, len(code.data))), has_omissions=False)
 
 
-def _code_blocks(source: Source) -> list[Block]:
+def code_blocks(source: Source) -> list[CodeBlock]:
     """Returns the code blocks of a document, using the markup language that its name indicates."""
-    name, text = source.name.lower(), split_lines(source)
+    name, lines = source.name.lower(), split_lines(source)
     find = rst_blocks if name.endswith(".rst") else markdown_blocks
-    blocks = (asciidoc_blocks if name.endswith((".adoc", ".asciidoc")) else find)(text)
+    blocks = (asciidoc_blocks if name.endswith((".adoc", ".asciidoc")) else find)(lines)
     return [block for block in blocks if block.pieces]
 
 
 def _join_blocks(
-    source: Source, blocks: Sequence[Block]
+    source: Source, blocks: Sequence[CodeBlock]
 ) -> tuple[Source, list[Step], list[EmbeddedPart]]:
     """Returns the blocks joined into one text, the commands of each block, and the example
     configurations."""
@@ -97,7 +95,7 @@ def _join_blocks(
         if block.language not in _OTHER_LANGUAGES:
             # In XML, an entity is meant as it is. Elsewhere it was escaped for a web page.
             is_xml = block.pieces[0].text.lstrip().startswith("<")
-            plain = block.pieces if is_xml else list(_without_html(block.pieces, _ENTITY))
+            plain = block.pieces if is_xml else list(without_html(block.pieces, HTML_ENTITY))
             pieces += *plain, added_piece("\n\n", block.pieces[-1].end)
             # The 2 is for the two line ends that were just added.
             length = sum(len(piece.text) for piece in plain) + 2
@@ -113,7 +111,7 @@ def _join_blocks(
     return code, steps, examples
 
 
-def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPart]:
+def _parts_in_blocks(source: Source, blocks: Sequence[CodeBlock]) -> list[EmbeddedPart]:
     code, steps, examples = _join_blocks(source, blocks)
     places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
     # Statements in different blocks may be alternatives, so contradictions between them are not reported.
@@ -128,10 +126,10 @@ def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPa
                 example=f"{source.name} {number}",
             )
         )
-    # The `hadoctor:` comments (remarks) are collected for the whole file, so only the first part carries
+    # The `hadoctor:` comments are collected for the whole file, so only the first part carries
     # them.
-    remarks = tuple(_remarks(source, places))
-    return [part._replace(remarks=remarks) for part in extracted[:1]] + extracted[1:]
+    comments = tuple(_suppression_comments(source, places))
+    return [part._replace(remarks=comments) for part in extracted[:1]] + extracted[1:]
 
 
 def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[EmbeddedPart]]:
@@ -143,7 +141,7 @@ def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Em
     lines = list(_logical_lines(code, start, end))
     prompts = _prompt_lengths(list(map(text, lines)))
     if not any(prompts):
-        example = _example(code, lines, cut=False)
+        example = _example(code, lines, has_omissions=False)
         return (
             ([], [example])
             if example
@@ -157,11 +155,14 @@ def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Em
     for number, following in pairwise((*starts, len(lines))):
         command = lines[number][0] + prompts[number], lines[number][1]
         typed, output = text(command), lines[number + 1 : following]
-        command_lines += [] if _is_synopsis(typed) else [command]
+        if not _is_synopsis(typed):
+            command_lines.append(command)
         # The lines after a command are its output, unless they are its here-document.
         command_lines += (line for line in output if "<<" in typed or _NOT_OUTPUT.match(text(line)))
         if "<<" not in typed and _SHOW_COMMAND.search(typed):
-            examples.append(_example(code, output, cut=bool(_FILTER_COMMAND.search(typed))))
+            examples.append(
+                _example(code, output, has_omissions=bool(_FILTER_COMMAND.search(typed)))
+            )
     return command_lines, [example for example in examples if example]
 
 
@@ -201,26 +202,25 @@ def _join_lines(code: Source, lines: Sequence[Line]) -> Source:
     return DerivedSource(code, [copied_piece(code, *line) for line in lines])
 
 
-def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart | None:
-    """Returns the configuration that these lines show, if any. `cut` says that lines are known to be
-    missing."""
+def _example(code: Source, lines: Sequence[Line], *, has_omissions: bool) -> EmbeddedPart | None:
+    """Returns the configuration that these lines show, if any."""
     kept = [line for line in lines if not _OMISSION.match(copied_piece(code, *line).text)]
     source = _join_lines(code, kept)
     text = source.data.decode("latin-1")
-    cut = cut or len(kept) < len(lines)
+    has_omissions = has_omissions or len(kept) < len(lines)
     bare = re.sub(r"(?m)^[ \t]*#.*", "", text).strip()
     if _SYNOPSIS.search(re.sub(_QUOTED, "x", bare)):
         return None
     if bare.startswith("<"):
         return (
             EmbeddedPart(source, CIB)
-            if not cut and _CIB_START.match(bare) and _is_balanced_xml(bare)
+            if not has_omissions and _CIB_START.match(bare) and _is_balanced_xml(bare)
             else None
         )
     # The text begins with a section, possibly after one `key: value` line: a corosync.conf, or a part.
     if re.match(r"(?:\w+:.*\n\s*)?\w+\s*\{(?!\{|[\w.-]+\})", bare):
         sections = set(re.findall(r"(?m)^[ \t]*(totem|nodelist|quorum)\s*\{", bare))
-        if sections == {"totem", "nodelist", "quorum"} and not cut:
+        if sections == {"totem", "nodelist", "quorum"} and not has_omissions:
             return EmbeddedPart(source, CONF)
         # An excerpt only gets the findings that are valid whatever the rest of the file has.
         balanced = bare.count("{") == bare.count("}")
@@ -243,7 +243,7 @@ def _is_balanced_xml(xml: str) -> bool:
     return sum(-1 if closing else 0 if empty else 1 for closing, empty in tags) == 0
 
 
-def _unmarked_commands(source: Source) -> Iterator[Block]:
+def _unmarked_commands(source: Source) -> Iterator[CodeBlock]:
     """Yields the commands at the beginning of paragraphs, for notes that have no code blocks."""
     may_start = True
     for start, end in _logical_lines(source, 0, len(source.data)):
@@ -251,16 +251,16 @@ def _unmarked_commands(source: Source) -> Iterator[Block]:
         prompt = _PROMPT.match(line)
         is_command = re.match(rf"[ \t]*{_CLUSTER_PROGRAM}", line[prompt.end() if prompt else 0 :])
         if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
-            yield Block([copied_piece(source, start, end)])
+            yield CodeBlock([copied_piece(source, start, end)])
         else:
             # A command may follow an empty line (whose empty ending is `in` any string), the end of a
             # sentence, or a heading.
             may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
 
-def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
+def _suppression_comments(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
     """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""
-    for text, at in remark_comments(source):
+    for text, at in find_suppression_comments(source):
         number = bisect_left(blocks, (at.start, 0))
         # The comment is outside the blocks if the block before it has already ended.
         if number == 0 or blocks[number - 1][1] <= at.start:
@@ -268,22 +268,20 @@ def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Rema
             yield Remark(text, at, scope.line, scope.last.line)
 
 
-# Finds the code blocks in Markdown, AsciiDoc and reStructuredText.
-
 _FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")
 _LIST_ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
 """The marker of a list item, or the beginning of an indented box or tab of MkDocs (`!!!`, `???`, `===`)."""
 _BLOCK_QUOTE = re.compile(r"(?: {0,3}> ?)*")
 _INLINE_CODE = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
 _HTML = re.compile(r"</?(?:pre|code|span|b|i|em|strong|a|br)\b[^<>]*>|&#?\w{2,8};")
-_ENTITY = re.compile(r"&(?:lt|gt|quot|amp|nbsp);")
+HTML_ENTITY = re.compile(r"&(?:lt|gt|quot|amp|nbsp);")
 _DIRECTIVE = re.compile(r"[ \t]*\.\. +(?:code-block|code|sourcecode|parsed-literal):: *(\S*)")
 _CALLOUT = re.compile(r"(?<![ \t])[ \t]+(?:# ?)?<(?:\d+|\.)>(?= *(?:<\d+> *)*\s*\Z)")
 """A numbered mark of AsciiDoc at the end of a code line, such as `<1>`."""
-_REMARK = re.compile(r"[ \t>]*(?:<!--|//|\.\.)[ \t]*(hadoctor:[^\n]*)")
+_SUPPRESSION_COMMENT = re.compile(r"[ \t>]*(?:<!--|//|\.\.)[ \t]*(hadoctor:[^\n]*)")
 
 
-class Block(NamedTuple):
+class CodeBlock(NamedTuple):
     """A code block of a document."""
 
     pieces: Sequence[Piece]
@@ -304,78 +302,82 @@ def drop_prefix(line: Piece, width: int) -> Piece:
     return Piece(line.text[width:], line.start + width, line.end)
 
 
-def remark_comments(source: Source) -> Iterator[tuple[str, Span]]:
+def find_suppression_comments(source: Source) -> Iterator[tuple[str, Span]]:
     """Yields the text and the place of each `hadoctor:` comment, in any of the three markup languages."""
-    for line in split_lines(source) if b"hadoctor:" in source.data else ():
-        if match := _REMARK.match(line.text):
+    if b"hadoctor:" not in source.data:
+        return
+    for line in split_lines(source):
+        if match := _SUPPRESSION_COMMENT.match(line.text):
             at = source.span(line.start + match.start(1), line.start + len(line.text.rstrip()))
             yield match[1].partition("-->")[0].strip(), at
 
 
-def markdown_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+def markdown_blocks(lines: Sequence[Piece]) -> Iterator[CodeBlock]:
     """Yields the code blocks of Markdown: fenced, indented, in `<pre>`, or inline code that fills a
     line."""
-    # `margins` has the indentation of the text of each open list item. Code is indented by 4 more.
-    number, margins, in_paragraph = 0, [0], False
-    while number < len(text):
-        line = _without_block_quote(text[number]).text
+    # Code is indented by 4 more than the text of the list item that it is in.
+    number, item_indents, in_paragraph = 0, [0], False
+    while number < len(lines):
+        line = _without_block_quote(lines[number]).text
         indent, end = _indent(line), number + 1
         while (
-            line.strip() and indent < margins[-1] and (not in_paragraph or _LIST_ITEM.match(line))
+            line.strip()
+            and indent < item_indents[-1]
+            and (not in_paragraph or _LIST_ITEM.match(line))
         ):
-            margins.pop()
+            item_indents.pop()
         was_paragraph, in_paragraph = in_paragraph, False
-        if fence := _FENCE.match(text[number].text):
-            block, end = _fenced_block(text, number, fence)
+        if fence := _FENCE.match(lines[number].text):
+            block, end = _fenced_block(lines, number, fence)
             yield block
-        elif line.strip() and not was_paragraph and indent >= margins[-1] + 4:
-            while end < len(text) and _is_indented(
-                _without_block_quote(text[end]).text, margins[-1] + 4
+        elif line.strip() and not was_paragraph and indent >= item_indents[-1] + 4:
+            while end < len(lines) and _is_indented(
+                _without_block_quote(lines[end]).text, item_indents[-1] + 4
             ):
                 end += 1
-            yield Block(
-                _dedented([_without_block_quote(body_line) for body_line in text[number:end]])
+            yield CodeBlock(
+                _dedented([_without_block_quote(body_line) for body_line in lines[number:end]])
             )
         elif line.lstrip().startswith("<!--"):
-            end = _find_line(text, number, "-->") + 1
+            end = _find_line(lines, number, "-->") + 1
         elif pre := re.match(r"[ \t]*(?:<\w[^<>]*>)*?<pre[ >]", line):
-            end = _find_line(text, number, "</pre>") + 1
-            first = drop_prefix(_without_block_quote(text[number]), pre.end() - len("<pre>"))
-            yield Block(list(_without_html([first, *text[number + 1 : end]])))
+            end = _find_line(lines, number, "</pre>") + 1
+            first = drop_prefix(_without_block_quote(lines[number]), pre.end() - len("<pre>"))
+            yield CodeBlock(list(without_html([first, *lines[number + 1 : end]])))
         elif (span := _INLINE_CODE.match(line)) and len(span[2].split()) > 3:
             # Shorter inline code, of up to three words, is not taken for a command.
-            start = _without_block_quote(text[number]).start
-            yield Block([Piece(span[2], start + span.start(2), start + span.end(2))])
+            start = _without_block_quote(lines[number]).start
+            yield CodeBlock([Piece(span[2], start + span.start(2), start + span.end(2))])
         else:
             if item := _LIST_ITEM.match(line):
-                margins.append(len(item[0].expandtabs(4)) or indent + 4)
+                item_indents.append(len(item[0].expandtabs(4)) or indent + 4)
             in_paragraph = bool(line.strip()) and not re.match(r" {0,3}(?:#|===|---)", line)
         number = end
 
 
-def asciidoc_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+def asciidoc_blocks(lines: Sequence[Piece]) -> Iterator[CodeBlock]:
     """Yields the code blocks of AsciiDoc: fenced, between `----` or `....`, or literal paragraphs."""
     number, before = 0, ""
-    while number < len(text):
-        line, end = text[number].text.rstrip(), number + 1
+    while number < len(lines):
+        line, end = lines[number].text.rstrip(), number + 1
         style = re.match(r"\[(?:source|listing|literal)\b[, ]*([\w-]*)", before)
         language = style[1] if style else ""
         # Dashes of about the length of the line before them underline a heading.
         underlines = before[:1].isalnum() and abs(len(before) - len(line)) <= 2
         if fence := _FENCE.match(line) if line.startswith("`") else None:
-            block, end = _fenced_block(text, number, fence)
+            block, end = _fenced_block(lines, number, fence)
             yield block
         elif re.fullmatch(r"-{4,}|\.{4,}|/{4,}", line) and not underlines:
-            while end < len(text) and text[end].text.rstrip() != line:
+            while end < len(lines) and lines[end].text.rstrip() != line:
                 end += 1
             # Slashes enclose a comment.
             if line[0] != "/":
-                yield Block(list(_without_callouts(text[number + 1 : end])), language)
+                yield CodeBlock(list(_without_callouts(lines[number + 1 : end])), language)
             end += 1
         elif line and not re.match(r"\.\w|\[", line) and (style or _is_literal(line, before)):
-            while end < len(text) and text[end].text.strip():
+            while end < len(lines) and lines[end].text.strip():
                 end += 1
-            yield Block(_dedented(text[number:end]), language)
+            yield CodeBlock(_dedented(lines[number:end]), language)
         number, before = end, line if end == number + 1 else ""
 
 
@@ -385,37 +387,39 @@ def _is_literal(line: str, before: str) -> bool:
     return line[0] in " \t" and before in ("", "+") and not _LIST_ITEM.match(line)
 
 
-def rst_blocks(text: Sequence[Piece]) -> Iterator[Block]:
+def rst_blocks(lines: Sequence[Piece]) -> Iterator[CodeBlock]:
     """Yields the code blocks of reStructuredText: the indented text after a code directive or after
     `::`."""
     number = 0
-    while number < len(text):
-        line, end = text[number].text.rstrip(), number + 1
+    while number < len(lines):
+        line, end = lines[number].text.rstrip(), number + 1
         directive, explicit = _DIRECTIVE.match(line), line.lstrip().startswith(".. ")
         comment = explicit and "::" not in line
         if directive or comment or (line.endswith("::") and not explicit):
             item = _LIST_ITEM.match(line)
             margin = (item.end() if item else _indent(line)) + 1
-            while end < len(text) and _is_indented(text[end].text, margin):
+            while end < len(lines) and _is_indented(lines[end].text, margin):
                 end += 1
             # Lines such as `:linenos:` are options of the directive.
             body = [
                 piece
-                for piece in text[number + 1 : end]
+                for piece in lines[number + 1 : end]
                 if not re.match(r"\s+:[\w-]+:", piece.text)
             ]
             if not comment:
-                yield Block(_dedented(body), directive[1] if directive else "")
+                yield CodeBlock(_dedented(body), directive[1] if directive else "")
         number = end
 
 
-def _fenced_block(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[Block, int]:
+def _fenced_block(
+    lines: Sequence[Piece], number: int, fence: re.Match[str]
+) -> tuple[CodeBlock, int]:
     """Returns the fenced block that begins at line `number`, and the number of the line after it."""
     depth, marks = fence[1].count(">"), fence[2]
     quote = re.compile(rf"(?:[ \t]*> ?){{{depth}}}")
     body, end = [], number + 1
-    while end < len(text) and (prefix := quote.match(text[end].text)):
-        line = drop_prefix(text[end], prefix.end())
+    while end < len(lines) and (prefix := quote.match(lines[end].text)):
+        line = drop_prefix(lines[end], prefix.end())
         end += 1
         content = line.text.rstrip()
         # People also put the closing fence at the end of the last command.
@@ -425,12 +429,12 @@ def _fenced_block(text: Sequence[Piece], number: int, fence: re.Match[str]) -> t
             break
         body.append(line)
     language = re.match(r"[\w-]*", fence[3].strip())
-    return Block(_dedented(body), language[0].lower() if language else ""), end
+    return CodeBlock(_dedented(body), language[0].lower() if language else ""), end
 
 
-def _find_line(text: Sequence[Piece], number: int, mark: str) -> int:
+def _find_line(lines: Sequence[Piece], number: int, mark: str) -> int:
     """Returns the number of the first line from `number` on that contains `mark`."""
-    return next((n for n in range(number, len(text)) if mark in text[n].text), len(text))
+    return next((n for n in range(number, len(lines)) if mark in lines[n].text), len(lines))
 
 
 def _without_block_quote(line: Piece) -> Piece:
@@ -446,16 +450,16 @@ def _is_indented(line: str, margin: int) -> bool:
     return not line.strip() or _indent(line) >= margin
 
 
-def _dedented(text: Sequence[Piece]) -> list[Piece]:
-    widths = [len(line.text) - len(line.text.lstrip(" \t")) for line in text]
+def _dedented(lines: Sequence[Piece]) -> list[Piece]:
+    widths = [len(line.text) - len(line.text.lstrip(" \t")) for line in lines]
     least = min(
-        (width for width, line in zip(widths, text, strict=True) if line.text.strip()), default=0
+        (width for width, line in zip(widths, lines, strict=True) if line.text.strip()), default=0
     )
-    return [drop_prefix(line, min(least, width)) for line, width in zip(text, widths, strict=True)]
+    return [drop_prefix(line, min(least, width)) for line, width in zip(lines, widths, strict=True)]
 
 
-def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
-    for line in text:
+def _without_callouts(lines: Sequence[Piece]) -> Iterator[Piece]:
+    for line in lines:
         if callout := _CALLOUT.search(line.text[-200:]):
             length = max(0, len(line.text) - 200) + callout.start()
             yield Piece(line.text[:length], line.start, line.start + length)
@@ -464,15 +468,18 @@ def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
             yield line
 
 
-def _without_html(text: Sequence[Piece], pattern: re.Pattern[str] = _HTML) -> Iterator[Piece]:
-    for line in text:
+def without_html(lines: Sequence[Piece], pattern: re.Pattern[str] = _HTML) -> Iterator[Piece]:
+    for line in lines:
         position = 0
         for markup in pattern.finditer(line.text):
             start, end = line.start + markup.start(), line.start + markup.end()
             yield Piece(line.text[position : markup.start()], line.start + position, start)
             if markup[0] == "</pre>":
                 return
-            plain = unescape(markup[0]) if markup[0][0] == "&" else "\n" * ("<br" in markup[0])
+            if markup[0][0] == "&":
+                plain = unescape(markup[0])
+            else:
+                plain = "\n" if "<br" in markup[0] else ""
             yield Piece(plain.replace("\xa0", " ").encode().decode("latin-1"), start, end)
             position = markup.end()
         yield drop_prefix(line, position)

@@ -1,8 +1,7 @@
-"""Works out which programs a shell text would call, with which arguments and under which conditions, without
-running it.
+"""Works out which programs a shell text would call, with which arguments and under which conditions,
+without running it.
 
-The work is limited: once a budget is used up, variables are no longer expanded. A `Piece` is some text with
-its start and end in the source, so that findings can point there."""
+The work is limited: once a budget is used up, variables are no longer expanded."""
 
 from __future__ import annotations
 
@@ -34,8 +33,8 @@ _ASSIGNING_BUILTINS = ("read", "unset", "getopts", "mapfile", "readarray", "let"
 _ASSIGNED = re.compile(r"\b(\w+)(?:[-+]?=|\+\+)")
 """A variable that a text may assign."""
 _INTERPRETED_PROGRAMS = ("pcs", "crm", "cat", "tee")
-"""The programs whose calls `script.py` interprets. A function with such a name is taken for the program,
-and is not followed."""
+"""The programs whose calls `script_parts.py` interprets. A function with such a name is taken for the
+program, and is not followed."""
 
 
 class ShellInput(NamedTuple):
@@ -69,18 +68,18 @@ class OtherLine(NamedTuple):
     """A comment, or a line that is not for the shell."""
 
     kind: str
-    """`comment`, or the name of the group of `ShellFlow.verbatim` that has matched the line."""
+    """`comment`, or the name of the group of `ShellFlow.foreign_line_start` that has matched the line."""
     piece: Piece
 
 
 class ShellFlow:
     """Walks through parsed shell text, tracks its variables and functions, and records the calls.
 
-    `verbatim` matches the lines that are not for the shell, such as those after a prompt of the crm
+    `foreign_line_start` matches the lines that are not for the shell, such as those after a prompt of the crm
     shell."""
 
-    def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
-        self.source, self.verbatim = source, verbatim
+    def __init__(self, source: Source, foreign_line_start: re.Pattern[str]) -> None:
+        self.source, self.foreign_line_start = source, foreign_line_start
         self.recorded: list[Call | OtherLine] = []
         self.tolerated_errors: list[ToleratedError] = []
         """The mistakes in `source` that the parser has read as they were meant, but a real shell would
@@ -100,9 +99,11 @@ class ShellFlow:
         """The functions that are being followed now. A recursive call is skipped."""
         self.branches: tuple[Branch, ...] = ()
         """The branches that the current command is in."""
-        # `choices` numbers each `if` and `case`. `uncertainty` counts the enclosing constructs that make a
-        # call uncertain, and `depth` the nested calls of `follow`.
-        self.choices = self.uncertainty = self.depth = 0
+        self.choice_count = 0
+        """The number of `if` and `case` commands so far."""
+        self.uncertain_depth = 0
+        """The number of enclosing constructs that make a call uncertain."""
+        self.depth = 0
         self.budget = 100_000 + 3 * len(source.data)
         """How many more characters may be expanded or followed again."""
 
@@ -117,15 +118,16 @@ class ShellFlow:
 
     def follow(self, steps: Sequence[ShellStep], piped: ShellInput | None = None) -> None:
         """Records the calls in `steps`. `piped` is the standard input of the first command."""
+        if self.depth + 1 >= _MAX_DEPTH:
+            return
         self.depth += 1
-        for at, (node, operator) in enumerate(steps if self.depth < _MAX_DEPTH else ()):
+        for at, (node, operator) in enumerate(steps):
             if isinstance(node, RawLine):
                 self.recorded.append(
                     OtherLine(node.kind, self.scope.text.piece(node.start, node.end))
                 )
                 continue
-            # `after` is the operator that a step comes after. In `a || b`, the author expects that `a` may
-            # fail.
+            # In `a || b`, the author expects that `a` may fail.
             may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
             with self._conditionally(runs=operator not in ("&&", "||"), succeeds=not may_fail):
                 if isinstance(node, Compound):
@@ -139,9 +141,9 @@ class ShellFlow:
         """Marks the calls in the block as uncertain, unless the block always `runs` and `succeeds`. If it
         may not run, the variables that it assigns are unknown afterwards."""
         mark, uncertain = len(self.undo_log), not (runs and succeeds)
-        self.uncertainty += uncertain
+        self.uncertain_depth += uncertain
         yield
-        self.uncertainty -= uncertain
+        self.uncertain_depth -= uncertain
         if not runs:
             self._forget(self._undo(mark))
 
@@ -176,9 +178,9 @@ class ShellFlow:
 
     def _choice(self, node: Compound) -> None:
         """Follows each branch of an `if` or `case`. What any branch assigns is unknown afterwards."""
-        self.choices += 1
-        outer, choice, changed = self.branches, self.choices, []
-        self.uncertainty += 1
+        self.choice_count += 1
+        outer, choice, changed = self.branches, self.choice_count, []
+        self.uncertain_depth += 1
         # The bodies come in pairs: a condition, and its commands.
         for number in range(0, len(node.bodies), 2):
             mark = len(self.undo_log)
@@ -187,7 +189,7 @@ class ShellFlow:
             self.follow(node.bodies[number + 1])
             self.branches = outer
             changed += self._undo(mark)
-        self.uncertainty -= 1
+        self.uncertain_depth -= 1
         self._forget(changed)
 
     def _loop(self, node: Compound) -> None:
@@ -221,7 +223,7 @@ class ShellFlow:
                 self.budget -= len(argument.text) + 1
         return arguments
 
-    def _whole(self, word: Word) -> Argument:
+    def _expand_unsplit(self, word: Word) -> Argument:
         """Expands a word without splitting it."""
         # The word is expanded in slices of 50 parts, so that thousands of variables in it cannot exceed the
         # budget by much.
@@ -251,11 +253,12 @@ class ShellFlow:
             return None
         callee = program(self._arguments(node.words))
         line = text.piece(node.start_with_prompt, node.end)
-        # This is a here-document.
         if node.document:
-            stdin = ShellInput(self._whole(node.document.parts), node.document.literal, line)
+            stdin = ShellInput(
+                self._expand_unsplit(node.document.parts), node.document.literal, line
+            )
         outputs = [
-            (self._whole(word).text, operator == ">>")
+            (self._expand_unsplit(word).text, operator == ">>")
             for operator, word in node.redirections
             if operator in (">", ">>", ">|")
         ]
@@ -268,11 +271,11 @@ class ShellFlow:
         elif callee.name == "shift":
             # Only a `shift` without arguments that is sure to run is followed. After any other, the
             # parameters are unknown.
-            parameters = None if callee.arguments or self.uncertainty else self.scope.parameters
+            parameters = None if callee.arguments or self.uncertain_depth else self.scope.parameters
             self.scope = self.scope._replace(parameters=parameters and parameters[1:])
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
         self.recorded.append(
-            Call(callee, line, comment, stdin, outputs, self.branches, not self.uncertainty)
+            Call(callee, line, comment, stdin, outputs, self.branches, not self.uncertain_depth)
         )
         if callee.name == "echo" and callee.arguments:
             pieces = _join_arguments(
@@ -294,7 +297,7 @@ class ShellFlow:
             if command == "local":
                 self.locals.append((key, self.variables.get(key)))
             if name:
-                expanded = self._whole(word)
+                expanded = self._expand_unsplit(word)
                 value = VariableValue(expanded.text[len(name[0]) :], expanded.is_fully_expanded)
                 # Group 2 is the `+` of `a+=b` or the index of an array. Such values are not tracked.
                 self._assign(key, None if name[2] or len(value.text) > _MAX_VALUE_LENGTH else value)
@@ -328,11 +331,11 @@ class ShellFlow:
             return
         inner = DerivedSource(self.source, pieces)
         self.budget -= len(inner.data)
-        parser = Parser(inner.text, (0, len(inner.data)), self.verbatim)
+        parser = Parser(inner.text, (0, len(inner.data)), self.foreign_line_start)
         steps = parser.steps()
         self.tolerated_errors += (
-            ToleratedError(damage, *inner.in_base(start, end)[1:])
-            for damage, start, end in parser.tolerated_errors
+            ToleratedError(error_kind, *inner.in_base(start, end)[1:])
+            for error_kind, start, end in parser.tolerated_errors
         )
         outer = self.scope, self.variables, self.undo_log
         self.variables, self.undo_log = {}, []
@@ -349,8 +352,6 @@ def _join_arguments(arguments: Sequence[Argument]) -> list[Piece]:
     )
     return list(pieces)
 
-
-# Turns the words of a shell into the arguments of a program, as far as their values are known.
 
 MAX_ITEMS = 32
 """The maximum number of items in a loop or a brace expansion that is expanded."""
@@ -393,7 +394,6 @@ class ShellText(NamedTuple):
 
     def piece(self, start: int, end: int) -> Piece:
         """Returns a part of this text, with its place in the source."""
-        # `in_base` returns the span in the source, and `[1:]` is its start and end.
         place = self.inner.in_base(start, end)[1:] if self.inner else (start, end)
         return Piece(self.text[start:end], *place)
 
@@ -519,8 +519,6 @@ def _expand_braces(argument: Argument) -> list[Argument]:
     return [Argument([piece], [piece]) for piece in pieces]
 
 
-# Programs that run another one: sudo, ssh, a shell and the like.
-
 SHELL = "sh"
 ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)(\+|\[.{0,80}\])?=", re.ASCII)
 
@@ -528,8 +526,8 @@ ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)(\+|\[.{0,80}\])?=", re.ASCII)
 class _Wrapper(NamedTuple):
     """The command-line syntax of a program that runs another one."""
 
-    with_value: str = ""
-    """The letters of its options that take a value."""
+    letters_with_value: str = ""
+    """The short options that take a value."""
     operands: int = 0
     """The number of arguments between its options and the command."""
     shell: bool = False
@@ -614,7 +612,7 @@ def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int
         if text.startswith("--"):
             at += text in _LONG_WITH_VALUE
         elif text.startswith("-"):
-            letters = [n for n, letter in enumerate(text) if letter in wrapper.with_value]
+            letters = [n for n, letter in enumerate(text) if letter in wrapper.letters_with_value]
             # The value is the next word only if the first letter that takes one ends this word: `-u root`,
             # but not `-uroot`.
             at += letters[:1] == [len(text) - 1]

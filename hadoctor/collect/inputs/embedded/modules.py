@@ -1,17 +1,7 @@
-"""The pcs commands that Ansible modules run for their parameters, and those of the role `ha_cluster`.
+"""Gives the pcs commands that Ansible modules run for their parameters, and those of the role
+`ha_cluster`.
 
-Each command is described by a form, which is filled in from a YAML mapping:
-
-    {a.b}        the value of the key b in a; `0` is the first item of a list. A list gives a word for each
-                 item, which is `name=value` for an item with these two keys.
-    {a:filter}   the value, rewritten by a function in `_FILTERS`
-    {a=x} {a!x}  nothing, but the value must be x, or must not be x
-    (x|y)        the first alternative that can be filled in
-    [x|y]        the same, or nothing
-    <a: x>       x for each item of the list a
-
-A form or alternative cannot be filled in if one of its values is missing. The result is a list of pieces,
-each of which has its start and end in the YAML file."""
+`command_forms` explains the notation of the tables."""
 
 from __future__ import annotations
 
@@ -22,8 +12,8 @@ from functools import cache
 from hadoctor.syntax.derived import Piece, added_piece, joined_text, replace_ranges
 from hadoctor.syntax.yaml import Node, Scalar, YamlMapping, YamlSequence, items_at, node_at, text_at
 
-Text = list[Piece]
-ReadScalar = Callable[[Scalar], Text]
+Pieces = list[Piece]
+ReadScalar = Callable[[Scalar], Pieces]
 """Returns what a value becomes in a command."""
 
 _CREATE = "{resource_type} [{options}]"
@@ -148,16 +138,16 @@ _ROLE_VARIABLES = {
 ignores all attribute sets but the first. The nodes come from the inventory, so there is no setup."""
 
 
-def module_command(module: str, parameters: YamlMapping, read: ReadScalar) -> Text:
+def module_command(module: str, parameters: YamlMapping, read: ReadScalar) -> Pieces:
     """Returns the command that a module runs; empty if it only deletes something, or a parameter that
     selects the command is unknown."""
     form = MODULES[module]
     if "{state=absent}" not in form:
         form = "{state!absent}" + form
-    return _command(form, parameters, read)
+    return fill_command(form, parameters, read)
 
 
-def role_commands(variables: YamlMapping) -> Iterator[Text]:
+def role_commands(variables: YamlMapping) -> Iterator[Pieces]:
     """Yields the commands that the role `ha_cluster` runs for its variables."""
 
     def items(name: str) -> Iterable[Node]:
@@ -173,7 +163,7 @@ def role_commands(variables: YamlMapping) -> Iterator[Text]:
     for name, forms in _ROLE_VARIABLES.items():
         for item in items(name):
             scope = _with_entry(item, "bundle", bundles.get(text_at(item, "id")))
-            yield from filter(None, (_command(form, scope, _as_word) for form in forms))
+            yield from filter(None, (fill_command(form, scope, _as_word) for form in forms))
 
 
 def _with_entry(item: Node, key: str, value: Node | None) -> Node:
@@ -182,11 +172,11 @@ def _with_entry(item: Node, key: str, value: Node | None) -> Node:
     return item._replace(entries=item.entries | {key: (Scalar(item.at, key, ""), value)})
 
 
-def _as_word(scalar: Scalar) -> Text:
+def _as_word(scalar: Scalar) -> Pieces:
     return quoted(scalar.pieces)
 
 
-def quoted(word: Text) -> Text:
+def quoted(word: Pieces) -> Pieces:
     """Returns a text as one word for a shell."""
     text = joined_text(word)
     if re.fullmatch(r"[\w.:=/,@+-]*", text, re.ASCII):
@@ -195,7 +185,7 @@ def quoted(word: Text) -> Text:
     return replace_ranges(word, [(0, 0, "'"), *inner, (len(text), len(text), "'")])
 
 
-def _command(form: str, scope: Node, read: ReadScalar) -> Text:
+def fill_command(form: str, scope: Node, read: ReadScalar) -> Pieces:
     """Returns the filled-in form as a pcs command; empty if it cannot be filled in."""
     filled = _fill(form, scope, read)
     if filled is None:
@@ -277,7 +267,7 @@ def _is_null(scalar: Scalar) -> bool:
     return not scalar.style and scalar.text in ("~", "null")
 
 
-def _boolean(scalar: Scalar) -> Text:
+def _boolean(scalar: Scalar) -> Pieces:
     """Returns `true` or `false` for another spelling of these in YAML; otherwise nothing."""
     word = re.fullmatch(
         r"(True|TRUE|[Yy]es|YES|[Oo]n|ON)|False|FALSE|[Nn]o|NO|[Oo]ff|OFF", scalar.text
@@ -291,7 +281,7 @@ Lookup = Callable[[str], list[Piece | str]]
 """Returns the value of another parameter."""
 
 
-def _clone_id(options: Text, parameter: Lookup) -> Text:
+def _clone_id(options: Pieces, parameter: Lookup) -> Pieces:
     """The module renames the clone to its parameter `name`. In pcs, that is the word after `promotable`."""
     name = [piece for piece in parameter("name") if isinstance(piece, Piece)]
     keyword = re.search(r"(?<!\S)promotable(?!\S)", joined_text(options))
@@ -299,7 +289,7 @@ def _clone_id(options: Text, parameter: Lookup) -> Text:
     return replace_ranges(options, [(end, end, " "), (end, end, name)]) if keyword else options
 
 
-def _addresses(nodes: Text, _parameter: Lookup) -> Text:
+def _addresses(nodes: Pieces, _parameter: Lookup) -> Pieces:
     """Rewrites `n1,10.0.0.1` as `n1 addr=n1 addr=10.0.0.1`. A list that a template builds stays unknown."""
     text = joined_text(nodes)
     if "{" in text:
@@ -311,7 +301,7 @@ def _addresses(nodes: Text, _parameter: Lookup) -> Text:
     )
 
 
-def _list(word: Text, _parameter: Lookup) -> Text:
+def _list(word: Pieces, _parameter: Lookup) -> Pieces:
     """Splits a text at its commas, as Ansible does if it expects a list."""
     text = joined_text(word)
     commas = () if "{" in text else re.finditer(",", text)
@@ -320,13 +310,13 @@ def _list(word: Text, _parameter: Lookup) -> Text:
     )
 
 
-def _fence_agent(agent: Text, _parameter: Lookup) -> Text:
+def _fence_agent(agent: Pieces, _parameter: Lookup) -> Pieces:
     """Returns a fence agent without its class, and nothing for any other agent."""
     prefix = re.match(r"'?(stonith:)", joined_text(agent))
     return replace_ranges(agent, [(*prefix.span(1), "")]) if prefix else []
 
 
-_FILTERS: dict[str, Callable[[Text, Lookup], Text]] = {
+_FILTERS: dict[str, Callable[[Pieces, Lookup], Pieces]] = {
     "clone_id": _clone_id,
     "addresses": _addresses,
     "list": _list,

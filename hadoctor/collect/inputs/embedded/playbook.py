@@ -1,8 +1,5 @@
-"""Reads the tasks of an Ansible playbook or role, and Salt's `cmd.run` states, as one script. Also finds the
-variables of the role `ha_cluster`, and configurations in multi-line strings.
-
-Texts are lists of pieces, each of which has its start and end in the YAML file, so that findings can point
-there. A `Step` is the pieces of a command, with a flag that says whether it may be skipped."""
+"""Reads the tasks of an Ansible playbook or role, and Salt's `cmd.run` states, as one script, and returns
+the configurations in the file."""
 
 from __future__ import annotations
 
@@ -16,7 +13,15 @@ from glob import escape, glob
 from itertools import islice
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.embedded import EmbeddedPart, document, modules
+from hadoctor.collect.inputs.embedded import EmbeddedPart
+from hadoctor.collect.inputs.embedded.document import configuration_in
+from hadoctor.collect.inputs.embedded.modules import (
+    MODULES,
+    ROLE_PREFIX,
+    module_command,
+    quoted,
+    role_commands,
+)
 from hadoctor.collect.inputs.embedded.script import Step, parts_of_steps
 from hadoctor.collect.inputs.folders import head_of
 from hadoctor.collect.inputs.language import CIB, PCS
@@ -54,16 +59,16 @@ MAX_REPEATS = 20
 
 _BUILT_IN = re.compile(r"\Aansible\.(?:builtin|legacy)\.")
 _COLLECTION = re.compile(r"\A(?:community\.general\.(?=pacemaker_)|\w+\.\w+\.(?=pcs_))")
-_COMMAND_MODULES = ("command", "shell", "raw")
+COMMAND_MODULES = ("command", "shell", "raw")
 _INCLUDE_MODULES = ("include_tasks", "import_tasks", "include")
 _UNCONDITIONAL_SECTIONS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
 _CONDITIONAL_SECTIONS = ("rescue", "handlers")
 _READ_ONLY_MODULES = ("assert", "debug", "fail", "pause", "set_fact", "setup", "stat", "wait_for")
-_TAG = r"\{\{.{0,500}?\}\}|\{%.{0,500}?%\}"
+JINJA_TAG = r"\{\{.{0,500}?\}\}|\{%.{0,500}?%\}"
 """A tag of Jinja."""
-_WORD = re.compile(rf"""(?s)(?:{_TAG}|"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s\\])+""")
+_WORD = re.compile(rf"""(?s)(?:{JINJA_TAG}|"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s\\])+""")
 _UNQUOTED = re.compile(
-    rf"""(?s){_TAG}|\$?\{{\w*\}}?|"(?:\\.|[^"\\])*"|'[^']*'|\\.|((?:(?!\$\{{)[^'"\\{{])+)"""
+    rf"""(?s){JINJA_TAG}|\$?\{{\w*\}}?|"(?:\\.|[^"\\])*"|'[^']*'|\\.|((?:(?!\$\{{)[^'"\\{{])+)"""
 )
 """The parts of a word. Group 1 matches only those outside quotes, tags and variables."""
 _LONE_BACKSLASH = re.compile(rf"{_WORD.pattern}|(?<= )(\\ +)(\n?)")
@@ -112,28 +117,30 @@ class TaskCommand(NamedTuple):
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations in the tasks, in the variables of `ha_cluster`, and in strings."""
-    roots = _roots(source)
-    tasks = _file_tasks(roots)
+    roots = yaml_roots(source)
+    tasks = file_tasks(roots)
     found = _script_parts(source, tasks)
     if not source.name.endswith(".sls"):
-        found += _value_parts(source, roots, {task.at: task for task in tasks})
-    # The `hadoctor:` comments (remarks) are collected for the whole file, so only the first part has them.
-    return [part._replace(remarks=tuple(_remarks(source, roots))) for part in found[:1]] + found[1:]
+        found += parts_in_values(source, roots, {task.at: task for task in tasks})
+    # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
+    return [
+        part._replace(remarks=tuple(_suppression_comments(source, roots))) for part in found[:1]
+    ] + found[1:]
 
 
 def commands(source: Source) -> tuple[list[Step], list[Span]]:
     """Returns the commands of the tasks as they are written, and the places of the other tasks that may
     change something. A module is among those, as what it does depends on the state of the cluster."""
-    roots = _roots(source)
-    tasks = [task for task in _file_tasks(roots) if task.module in _COMMAND_MODULES]
-    if (found := _commands(tasks, MAX_SCRIPT_BYTES)) is None:
+    roots = yaml_roots(source)
+    tasks = [task for task in file_tasks(roots) if task.module in COMMAND_MODULES]
+    if (found := equivalent_commands(tasks, MAX_SCRIPT_BYTES)) is None:
         return [], [tasks[0].at]
     known = {task.at for task in tasks}
-    others = [at for root in roots for at in _changing_tasks(root) if at not in known]
+    others = [at for root in roots for at in changing_tasks(root) if at not in known]
     return [(pieces, bool(task.conditions)) for pieces, _, task in found], others
 
 
-def _roots(source: Source) -> list[Node]:
+def yaml_roots(source: Source) -> list[Node]:
     try:
         return parse_documents(source)
     except YamlError:
@@ -142,13 +149,13 @@ def _roots(source: Source) -> list[Node]:
 
 def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
     """Returns the configurations that the tasks build, together with the related tasks of their role."""
-    if (own := _commands(tasks, MAX_SCRIPT_BYTES)) is None:
+    if (own := equivalent_commands(tasks, MAX_SCRIPT_BYTES)) is None:
         raise TooLargeError(
             f"too large: its tasks have more than {MAX_SCRIPT_BYTES:,} bytes of commands"
         )
     if not any(re.search(r"(?i)pcs|crm|totem", command.text) for command in own):
         return []
-    found = _with_role(source, own)
+    found = with_role_commands(source, own)
     files = dict.fromkeys(task.at.source for *_, task in found if task.at.source is not source)
     joined = JoinedSource(source, files)
     steps = []
@@ -158,7 +165,7 @@ def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
         # fail, may define again what already exists.
         optional = (
             task.conditions
-            or task.module in modules.MODULES
+            or task.module in MODULES
             or _REMOVES.search(text)
             or not task.keys.entries.keys().isdisjoint(("failed_when", "ignore_errors"))
         )
@@ -183,7 +190,7 @@ def _has_text_of(text: Source, file: Source) -> bool:
     return any(origin(text.span(start, start)).source is file for start in text.line_starts)
 
 
-def _commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
+def equivalent_commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
     """Returns the shell commands that are equivalent to the tasks; None if they are too long."""
     found, size = [], 0
     for task in tasks:
@@ -194,12 +201,14 @@ def _commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
     return found
 
 
-def _changing_tasks(node: Node | None) -> Iterator[Span]:
+def changing_tasks(node: Node | None) -> Iterator[Span]:
     """Yields the places of the tasks and states that may change something."""
     # A mapping is a Salt file, and a sequence is a list of plays or tasks.
     if isinstance(node, YamlMapping):
         yield from (state.at for _, state in node.entries.values())
-    for task in node.items if isinstance(node, YamlSequence) else ():
+    if not isinstance(node, YamlSequence):
+        return
+    for task in node.items:
         keys = (
             {key.rpartition(".")[2] for key in task.entries}
             if isinstance(task, YamlMapping)
@@ -214,18 +223,20 @@ def _changing_tasks(node: Node | None) -> Iterator[Span]:
             yield from (
                 at
                 for key in (*_UNCONDITIONAL_SECTIONS, *_CONDITIONAL_SECTIONS)
-                for at in _changing_tasks(task.get(key))
+                for at in changing_tasks(task.get(key))
             )
 
 
-def _file_tasks(roots: list[Node]) -> list[Task]:
+def file_tasks(roots: list[Node]) -> list[Task]:
     return [task for root in roots for task in (*_tasks(root, ()), *_salt_tasks(root))]
 
 
 def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
     """Yields the tasks in a list of plays or tasks, in the order in which they run. `outer` has the
     conditions of the list."""
-    for task in node.items if isinstance(node, YamlSequence) else ():
+    if not isinstance(node, YamlSequence):
+        return
+    for task in node.items:
         if not isinstance(task, YamlMapping):
             continue
         when = task.get("when") or ("never" in map(text_at, items_at(task, "tags")) and task)
@@ -236,13 +247,15 @@ def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
             yield from _tasks(YamlSequence(step.at, (step,)), (*conditions, step.at))
         for key, (_, value) in task.entries.items():
             module = _COLLECTION.sub("", _BUILT_IN.sub("", key))
-            if module in (*_COMMAND_MODULES, *_INCLUDE_MODULES, *modules.MODULES):
+            if module in (*COMMAND_MODULES, *_INCLUDE_MODULES, *MODULES):
                 yield Task(task.at, module, value, task, conditions)
 
 
 def _salt_tasks(root: Node) -> Iterator[Task]:
     """Yields the `cmd.run` states of a Salt file as tasks. Each may be skipped."""
-    for name, state in root.entries.values() if isinstance(root, YamlMapping) else ():
+    if not isinstance(root, YamlMapping):
+        return
+    for name, state in root.entries.values():
         if isinstance(
             options := state.get("cmd.run") if isinstance(state, YamlMapping) else None,
             YamlSequence,
@@ -258,7 +271,7 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
         yield []
         return
     seen = set()
-    translate = _module_command if task.module in modules.MODULES else _shell_command
+    translate = _module_command if task.module in MODULES else _shell_command
     for number, item in enumerate(task.items):
         pieces = translate(task, item)
         if pieces and (text := joined_text(pieces)) not in seen:
@@ -270,16 +283,16 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
 
 def _shell_command(task: Task, item: Node | None) -> list[Piece]:
     command = task.parameter("cmd") or task.parameter("argv") or task.value
-    texts = [_with_item(word, item) for word in items_at(command) if isinstance(word, Scalar)]
+    texts = [with_loop_item(word, item) for word in items_at(command) if isinstance(word, Scalar)]
     if isinstance(command, YamlSequence):
-        words = ((*modules.quoted(text), added_piece(" ", text[-1].end)) for text in texts if text)
+        words = ((*quoted(text), added_piece(" ", text[-1].end)) for text in texts if text)
         pieces = [piece for word in words for piece in word]
     elif pieces := texts[0] if texts else []:
         # Ansible splits a free-form command first, in search of its own arguments.
         pieces = _without_lone_backslashes(pieces) if command is task.value else pieces
         pieces = _free_form(pieces, shell=task.module != "command")
     stdin = task.parameter("stdin")
-    if isinstance(stdin, Scalar) and (text := _with_item(stdin, item)) and _reads_crm_text(task):
+    if isinstance(stdin, Scalar) and (text := with_loop_item(stdin, item)) and reads_crm_text(task):
         line = joined_text(pieces)
         pieces = replace_ranges(pieces, [(len(line.rstrip()), len(line), " <<'EOF'\n")])
         line_end = "" if joined_text(text).endswith("\n") else "\n"
@@ -287,7 +300,7 @@ def _shell_command(task: Task, item: Node | None) -> list[Piece]:
     return pieces
 
 
-def _reads_crm_text(task: Task) -> object:
+def reads_crm_text(task: Task) -> object:
     """Returns whether a task is a single call of the crm shell, which then gets its standard input."""
     command = task.parameter("cmd") or task.parameter("argv") or task.value
     return re.fullmatch(r"(?:\S*/)?crm\b[^\n;&|<]*\s*", " ".join(map(text_at, items_at(command))))
@@ -302,11 +315,9 @@ def _module_command(task: Task, item: Node | None) -> list[Piece]:
             entries |= _key_value_pairs(arguments)
     parameters = YamlMapping(task.value.at, entries)
     if task.module.startswith("pcs_"):
-        line = modules.module_command(task.module, parameters, lambda text: _with_item(text, item))
+        line = module_command(task.module, parameters, lambda text: with_loop_item(text, item))
         return _free_form(line, shell=False, has_arguments=False)
-    return modules.module_command(
-        task.module, parameters, lambda word: modules.quoted(_with_item(word, item))
-    )
+    return module_command(task.module, parameters, lambda word: quoted(with_loop_item(word, item)))
 
 
 def _key_value_pairs(arguments: Scalar) -> dict[str, tuple[Scalar, Node]]:
@@ -320,11 +331,13 @@ def _key_value_pairs(arguments: Scalar) -> dict[str, tuple[Scalar, Node]]:
     return dict(pairs)
 
 
-def _with_item(scalar: Scalar, item: Node | None) -> list[Piece]:
+def with_loop_item(scalar: Scalar, item: Node | None) -> list[Piece]:
     """Returns a text with `{{ item }}` replaced by the item of a loop."""
     pieces = scalar.pieces
+    if not item:
+        return pieces
     changes: list[Change] = []
-    for use in islice(_LOOP_ITEM.finditer(joined_text(pieces)), MAX_ITEM_USES) if item else ():
+    for use in islice(_LOOP_ITEM.finditer(joined_text(pieces)), MAX_ITEM_USES):
         if isinstance(value := node_at(item, use[1]), Scalar):
             changes.append((*use.span(), value.pieces))
         elif value is None and use[3] is not None and isinstance(item, YamlMapping):
@@ -357,34 +370,32 @@ def _free_form(pieces: list[Piece], *, shell: bool, has_arguments: bool = True) 
     return replace_ranges(pieces, changes)
 
 
-def _remarks(source: Source, roots: list[Node]) -> Iterator[Remark]:
+def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[Remark]:
     """Yields the `hadoctor:` comments. Each applies to the task, block or item that begins below it."""
     if REMARK_PREFIX not in source.data:
         return
-    # `ends` has the last line of the longest node that begins in each line. `scalars` has the lines inside
-    # multi-line values.
-    ends: dict[int, int] = {}
-    scalars: set[int] = set()
+    last_line_by_first: dict[int, int] = {}
+    lines_inside_values: set[int] = set()
     todo = [child for root in roots for child in _children(root)]
     while todo:
         node = todo.pop()
         last = source.line_number(max(node.at.start, node.at.end - 1))
         if isinstance(node, Scalar):
-            scalars.update(range(node.at.line + 1, last + 1))
+            lines_inside_values.update(range(node.at.line + 1, last + 1))
         else:
             # A mapping or a list may end in the indentation of the next line, which does not belong to it.
             last -= not source.data[source.line_starts[last - 1] : node.at.end].strip()
-        ends[node.at.line] = max(last, ends.get(node.at.line, 0))
+        last_line_by_first[node.at.line] = max(last, last_line_by_first.get(node.at.line, 0))
         todo += _children(node)
-    first_lines = sorted(ends)
+    first_lines = sorted(last_line_by_first)
     for comment in re.finditer(rb"(?m)^[ \t]*(# *hadoctor:[^\r\n]*)", source.data):
         at = source.span(*comment.span(1))
         below = next(
             iter(first_lines[(number := bisect_right(first_lines, at.line)) : number + 1]), at.line
         )
-        # A comment inside a multi-line value is part of a command, and `script.py` finds it there.
-        if at.line not in scalars:
-            yield Remark(at.text[1:].strip(), at, below, ends.get(below, below))
+        # A comment inside a multi-line value is part of a command, and `script_parts.py` finds it there.
+        if at.line not in lines_inside_values:
+            yield Remark(at.text[1:].strip(), at, below, last_line_by_first.get(below, below))
 
 
 def _children(node: Node) -> tuple[Node, ...]:
@@ -393,35 +404,38 @@ def _children(node: Node) -> tuple[Node, ...]:
     return node.items if isinstance(node, YamlSequence) else ()
 
 
-# The task files of a role are one script. Each file is checked on its own account, with those commands of the
-# other files that concern the same things, so its findings are the same whichever files a run has.
-
 MAX_ROLE_FILES = 200
 _MAX_FILE_SIZE = 128 * 1024
 _NAME = r"(?:\{\{[^{}]*\}\}|[\w.-])+"
-_SUBJECT = re.compile(
+_DEFINED_NAME = re.compile(
     rf"(?<![\w-])(?:create|primitive|(?:mod)?group(?: add)?|--group|clone|ms|promotable)\s+({_NAME})"
     rf"(?<!\bmeta)|(?<!\S)(ip=\S+)"
 )
 """What other commands may refer to, or clash with: a new id (group 1), or an address (group 2)."""
-_GLOBAL = re.compile(r"(?:\bproperty|defaults)\s(?:[^\n]*?\s)?[\w-]+=")
+_GLOBAL_SETTING = re.compile(r"(?:\bproperty|defaults)\s(?:[^\n]*?\s)?[\w-]+=")
 """A command that sets a property or default whose name is known."""
 _CONSTRAINT = re.compile(r"\b(?:constraint|configure +(?:colocation|order|location))\s")
 
 
-def _with_role(source: Source, own: list[TaskCommand]) -> list[TaskCommand]:
+def with_role_commands(source: Source, own: list[TaskCommand]) -> list[TaskCommand]:
     """Returns the commands of a file with the related ones from other task files, in the order in which
     they run. Those keep only the conditions that do not also apply to this file."""
     everything = list(_Role(source, own).commands())
     if all(command.task.at.source is source for command in everything):
         return everything
     # Placeholders are compared without their blanks.
-    texts = [re.sub(_TAG, lambda tag: "".join(tag[0].split()), text) for _, text, _ in everything]
-    subjects = {
-        _base_id(found[1] or found[2]) for text in texts for found in _SUBJECT.finditer(text)
+    texts = [
+        re.sub(JINJA_TAG, lambda tag: "".join(tag[0].split()), text) for _, text, _ in everything
+    ]
+    defined_names = {
+        _base_id(found[1] or found[2]) for text in texts for found in _DEFINED_NAME.finditer(text)
     }
-    mentions = [{*map(_base_id, re.findall(rf"ip=\S+|{_NAME}", text))} & subjects for text in texts]
-    settings = [set(re.findall(r"[\w-]+=", text) if _GLOBAL.search(text) else ()) for text in texts]
+    mentions = [
+        {*map(_base_id, re.findall(rf"ip=\S+|{_NAME}", text))} & defined_names for text in texts
+    ]
+    settings = [
+        set(re.findall(r"[\w-]+=", text) if _GLOBAL_SETTING.search(text) else ()) for text in texts
+    ]
     chosen = {number for number, (*_, task) in enumerate(everything) if task.at.source is source}
     certain = {number for number, (*_, task) in enumerate(everything) if not task.conditions}
     # A command that may not run with this file could be an alternative to it. It is kept only if it may
@@ -456,7 +470,7 @@ class _Role:
         self._is_role = bool(folder)
         self._folder = folder[1] if folder else os.path.dirname(self._path)
         self._visited: set[str] = set()
-        self._given: set[str] = set()
+        self._include_conditions: set[str] = set()
         """The conditions under which `source` is included."""
 
     def commands(self) -> Iterator[TaskCommand]:
@@ -473,7 +487,9 @@ class _Role:
         for (pieces, text, task), outer in ordered:
             if task.at.source is not self._source:
                 others = (
-                    at for at in (*outer, *task.conditions) if _condition(at) not in self._given
+                    at
+                    for at in (*outer, *task.conditions)
+                    if _condition(at) not in self._include_conditions
                 )
                 task = task._replace(conditions=tuple(others))
             yield TaskCommand(pieces, text, task)
@@ -489,13 +505,10 @@ class _Role:
         found: Sequence[TaskCommand] = ()
         name = self._source.name
         if path == self._path:
-            found, self._given = self._own, set(map(_condition, conditions))
+            found, self._include_conditions = self._own, set(map(_condition, conditions))
         elif os.path.realpath(path).startswith(os.path.join(os.path.realpath(self._folder), "")):
-            shown = (
-                path
-                if os.path.isabs(name)
-                else "./" * name.startswith("./") + os.path.relpath(path)
-            )
+            prefix = "./" if name.startswith("./") else ""
+            shown = path if os.path.isabs(name) else prefix + os.path.relpath(path)
             with suppress(OSError):
                 found = _stored_commands(shown, head_of(path, _MAX_FILE_SIZE))
         for command in found:
@@ -520,20 +533,18 @@ def _condition(at: Span) -> str:
 def _stored_commands(name: str, data: bytes) -> list[TaskCommand]:
     """Returns the commands of a file. Cached, as each file of a role reads the others."""
     is_relevant = re.search(rb"pcs|crm|pacemaker_|include|import_tasks", data)
-    tasks = _file_tasks(_roots(Source(name, data))) if is_relevant else []
-    return _commands(tasks, _MAX_FILE_SIZE) or []
+    tasks = file_tasks(yaml_roots(Source(name, data))) if is_relevant else []
+    return equivalent_commands(tasks, _MAX_FILE_SIZE) or []
 
 
 def _included_names(task: Task) -> Iterator[str]:
     if isinstance(file := task.parameter("file") or task.value, Scalar):
         for item in task.items:
             name = re.sub(
-                r"\A\{\{ *role_path *\}\}/tasks/", "", joined_text(_with_item(file, item))
+                r"\A\{\{ *role_path *\}\}/tasks/", "", joined_text(with_loop_item(file, item))
             )
             yield from name.split()[:1]
 
-
-# Configurations in values: the variables of the role `ha_cluster`, and strings such as the content of a file.
 
 _PROSE_KEYS = re.compile(
     r"(?:\w+_)?(?:msg|name|description|prompt|doc\w*|help|notes?|regexp|when|that)"
@@ -545,7 +556,7 @@ _SCRIPT = re.compile(
 """A script has `#!`, or begins with a cluster command and has no line that ends like a sentence."""
 
 
-def _value_parts(
+def parts_in_values(
     source: Source, roots: list[Node], tasks: dict[Span, Task]
 ) -> Iterator[EmbeddedPart]:
     """Yields a configuration for each set of role variables, and for each string that has one. `tasks` has
@@ -561,13 +572,11 @@ def _value_parts(
         elif isinstance(node, YamlSequence):
             todo += node.items[::-1]
         elif node.at in tasks:
-            stdin = None if _reads_crm_text(tasks[node.at]) else tasks[node.at].parameter("stdin")
+            stdin = None if reads_crm_text(tasks[node.at]) else tasks[node.at].parameter("stdin")
             todo += filter(None, (node.get("vars"), stdin))
         else:
-            if any(key.startswith(modules.ROLE_PREFIX) for key in node.entries):
-                lines = (
-                    (*line, added_piece("\n", line[-1].end)) for line in modules.role_commands(node)
-                )
+            if any(key.startswith(ROLE_PREFIX) for key in node.entries):
+                lines = ((*line, added_piece("\n", line[-1].end)) for line in role_commands(node))
                 if pieces := [piece for line in lines for piece in line]:
                     yield EmbeddedPart(DerivedSource(source, pieces), PCS)
             if isinstance(action := node.get("cib"), Scalar) and action.parsed[:1] != "<":
@@ -593,7 +602,7 @@ def _string_parts(source: Source, string: Scalar, pieces: list[Piece]) -> list[E
     code = DerivedSource(source, pieces)
     # The notation is recognised without the control tags of Jinja, with which a text may begin.
     bare = Source(source.name, re.sub(rb"(?s)\{%.{0,500}?%\}", b"", code.data))
-    part = document.configuration_in(bare)
+    part = configuration_in(bare)
     # Other XML formats also have elements such as <group>.
     if not part or (
         part.kind == CIB and not re.search(r"<(?:cib|nvpair|primitive|rsc_)", code.text)

@@ -1,11 +1,8 @@
-"""The configurations in a shell script or a pasted session: its crm commands, its pcs commands, and each
-corosync.conf that it writes.
+"""Extracts the configurations from a shell script or a pasted session: its crm commands, its pcs commands,
+and each corosync.conf that it writes.
 
-The branches of an `if` or `case` exclude each other, so they cannot form one configuration. The first branch
-that changes the configuration belongs to the main part, and each other branch is a part of its own.
-
-Texts are built from pieces, each of which has its start and end in the file. `origin` maps a place in such a
-text back to the file."""
+A script may also be put together from steps that need not all run: the blocks of a guide, or tasks with
+conditions."""
 
 from __future__ import annotations
 
@@ -35,15 +32,15 @@ from hadoctor.syntax.shell import PROMPT, Parser, ToleratedErrorKind
 
 _MAIN = (0, 0)
 """The key of the main part. An alternative has the `Branch` that it is in as its key."""
-_STATEMENT = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
-_VERBATIM_IN_SCRIPT = (
+CRM_STATEMENT_START = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
+_FOREIGN_LINE_IN_SCRIPT = (
     rf"(?P<crm>(?i:{CRM_PROMPT}))|(?P<control>(?:\{{%.{{0,300}}%\}}|<%[^=].{{0,300}}%>)\s*?$)"
 )
 """The lines that are not for the shell: `crm` has a prompt of the crm shell, and `control` a control tag of
 a template. The name of the group becomes `OtherLine.kind`."""
-_VERBATIM_IN_SESSION = (
-    rf"{_VERBATIM_IN_SCRIPT}|"
-    rf"(?P<loose>(?i:{_STATEMENT}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
+_FOREIGN_LINE_IN_SESSION = (
+    rf"{_FOREIGN_LINE_IN_SCRIPT}|"
+    rf"(?P<loose>(?i:{CRM_STATEMENT_START}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
 )
 """In a session, there are also `loose` lines: crm statements without a prompt."""
 _TAG_LINE = r"[ \t]*\{%.{0,300}%\}[ \t]*\n"
@@ -52,10 +49,10 @@ _NEEDLESS_BACKSLASH = rf"[&|;] \\(?=\n{_TAG_LINE})"
 _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
 """Input that only answers questions, as in `echo y | crm …`."""
 _POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
-_CLUSTER_COMMAND = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
-_LOGICAL_LINE = re.compile(r"(?:.*\\[ \t\r]*\n)*.*\n?")
+CLUSTER_COMMAND = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
+LOGICAL_LINE = re.compile(r"(?:.*\\[ \t\r]*\n)*.*\n?")
 _NAMES_PROGRAM = r"""(?i:pcs|\bcrm[}"']?[ \t\xc2])"""
-_MEANT_AS_TYPED = (
+_INTENDED_TYPOGRAPHY = (
     r"(?<![^ \t\n])#.*"
     r"""|(?<![^ \t\n=])(\\?["'])(?!(?<!=["'])(?<!=\\["'])[^"']{0,80}?\b(?:pcs|crm)[ \xc2])"""
     r"(?:(?!\1)(?:\\[\s\S]|[^\\])){0,2000}\1(?![^\s;&|)\"'])"
@@ -96,12 +93,12 @@ _DEFINES = re.compile(
 def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[EmbeddedPart]:
     """Returns the configurations in a shell text. `blocks` is explained in `follow_script`."""
     flow = follow_script(source, blocks)
-    collector = _PartCollector(flow.source, notes=not blocks and not is_script(source))
+    collector = PartCollector(flow.source, is_notes=not blocks and not is_script(source))
     steps = flow.finish()
     for step in steps:
         collector.add(step)
     found = list(collector.parts())
-    return found if blocks else _with_damage(found, faults(source, flow, steps))
+    return found if blocks else with_fault_findings(found, faults(source, flow, steps))
 
 
 def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> ShellFlow:
@@ -110,20 +107,30 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
     `blocks` are the ranges of the text that have commands, if not all of it does. Variables keep their
     values from one block to the next, but a quote or here-document ends with its block."""
     whole_file = not blocks
-    # The text begins after the three bytes of a byte order mark, if it has one.
-    blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
-    as_is = whole_file and runs_as_is(source)
-    text, blocks = _with_ascii_commands(_with_tags_joined(source), blocks, as_is=as_is)
-    flow = ShellFlow(text, re.compile(_VERBATIM_IN_SCRIPT, re.MULTILINE))
+    text_start = len(BOM) if source.text.startswith(BOM) else 0
+    blocks = blocks or [(text_start, len(source.data))]
+    is_run_by_shell = whole_file and runs_as_is(source)
+    text, blocks = _with_ascii_commands(
+        _with_tags_joined(source), blocks, is_run_by_shell=is_run_by_shell
+    )
+    flow = ShellFlow(text, re.compile(_FOREIGN_LINE_IN_SCRIPT, re.MULTILINE))
     script = whole_file and is_script(source)
-    comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
+    has_hash_comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
     for start, end in blocks:
-        session = not script and not text.text.startswith("#!", start)
-        verbatim = re.compile(
-            _VERBATIM_IN_SESSION if session else _VERBATIM_IN_SCRIPT, re.MULTILINE
+        is_session = not script and not text.text.startswith("#!", start)
+        foreign_line_start = re.compile(
+            _FOREIGN_LINE_IN_SESSION if is_session else _FOREIGN_LINE_IN_SCRIPT, re.MULTILINE
         )
-        root = _has_root_prompts(text.text[start:end], comments=comments, alone=whole_file)
-        parser = Parser(text.text, (start, end), verbatim, session=session, root=root)
+        has_root_prompts = _has_root_prompts(
+            text.text[start:end], has_hash_comments=has_hash_comments, is_whole_file=whole_file
+        )
+        parser = Parser(
+            text.text,
+            (start, end),
+            foreign_line_start,
+            is_session=is_session,
+            has_root_prompts=has_root_prompts,
+        )
         flow.follow(parser.steps())
         flow.tolerated_errors += parser.tolerated_errors
     return flow
@@ -155,35 +162,35 @@ def _with_tags_joined(source: Source) -> Source:
 
 
 def _with_ascii_commands(
-    source: Source, blocks: Sequence[tuple[int, int]], *, as_is: bool
+    source: Source, blocks: Sequence[tuple[int, int]], *, is_run_by_shell: bool
 ) -> tuple[Source, Sequence[tuple[int, int]]]:
     """Returns the text with ASCII quotes and dashes in its commands, and the new ranges of the blocks.
-    Typographic characters in crm text stay, because `altered.py` reports them. `as_is` says that a shell
-    runs the text."""
-    if source.data.isascii() or not (as_is or b"pcs" in source.data):
+    Typographic characters in crm text stay, because `alteration_finding.py` reports them."""
+    if source.data.isascii() or not (is_run_by_shell or b"pcs" in source.data):
         return source, blocks
     pieces: list[Piece] = []
     moved, size = [], 0
     for block in blocks:
         start = size
-        for line in _LOGICAL_LINE.finditer(source.text, *block):
-            for piece in _retyped(line, as_is=as_is):
+        for line in LOGICAL_LINE.finditer(source.text, *block):
+            for piece in ascii_pieces(line, is_run_by_shell=is_run_by_shell):
                 pieces.append(piece)
                 size += len(piece.text)
         moved.append((start, size))
     return DerivedSource(source, pieces), moved
 
 
-def _retyped(line: re.Match[str], *, as_is: bool) -> Iterator[Piece]:
+def ascii_pieces(line: re.Match[str], *, is_run_by_shell: bool) -> Iterator[Piece]:
     """Yields the pieces of a logical line, with ASCII characters if it may have a cluster command."""
     text, (at, end) = line.string, line.span()
-    if line[0].isascii() or not re.search(_NAMES_PROGRAM if as_is else PCS, line[0]):
+    if line[0].isascii() or not re.search(_NAMES_PROGRAM if is_run_by_shell else PCS, line[0]):
         yield Piece(line[0], at, end)
         return
-    for meant in re.compile(_MEANT_AS_TYPED).finditer(text, at, end) if as_is else ():
-        yield from plain_pieces(Piece(text[at : meant.start()], at, meant.start()))
-        yield Piece(meant[0], *meant.span())
-        at = meant.end()
+    if is_run_by_shell:
+        for meant in re.compile(_INTENDED_TYPOGRAPHY).finditer(text, at, end):
+            yield from plain_pieces(Piece(text[at : meant.start()], at, meant.start()))
+            yield Piece(meant[0], *meant.span())
+            at = meant.end()
     yield from plain_pieces(Piece(text[at:end], at, end))
 
 
@@ -191,29 +198,33 @@ def runs_as_is(source: Source) -> bool:
     """Returns whether a shell runs the file. With prompts and without `#!`, it is a saved session."""
     return source.text.startswith(("#!", f"{BOM}#!")) or (
         is_script(source)
-        and not re.search(rf"(?m)^[ \t]*{PROMPT.pattern}{_CLUSTER_COMMAND}", source.text)
-        and not _has_root_prompts(source.text, comments=True, alone=True)
+        and not re.search(rf"(?m)^[ \t]*{PROMPT.pattern}{CLUSTER_COMMAND}", source.text)
+        and not _has_root_prompts(source.text, has_hash_comments=True, is_whole_file=True)
     )
 
 
-def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
+def _has_root_prompts(text: str, *, has_hash_comments: bool, is_whole_file: bool) -> bool:
     """Returns whether `#` before a command is a root prompt rather than a comment.
 
-    It is a comment if other commands have no `#`, and in a configuration. `comments` says that the file's
-    own language has such comments, and `alone` that the text is the whole file."""
-    after_hash = re.findall(rf"(?m)^[ \t]*#[ \t]+({_CLUSTER_COMMAND})", text)
+    It is a comment if other commands have no `#`, and in a configuration. `has_hash_comments` says that
+    the file's own language has such comments."""
+    after_hash = re.findall(rf"(?m)^[ \t]*#[ \t]+({CLUSTER_COMMAND})", text)
     if not after_hash or text.startswith("#!"):
         return False
     code = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
-    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_CLUSTER_COMMAND}", code):
+    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{CLUSTER_COMMAND}", code):
         return False
-    if not alone:
+    if not is_whole_file:
         return True
-    if (comments and code.strip()) or NOTATIONS[CONF].detect(code) or NOTATIONS[CRM].detect(code):
+    if (
+        (has_hash_comments and code.strip())
+        or NOTATIONS[CONF].detect(code)
+        or NOTATIONS[CRM].detect(code)
+    ):
         return False
     if any("pcs" in command for command in after_hash):
         return True
-    return len(after_hash) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", code)
+    return len(after_hash) > 1 and not re.search(rf"(?im)^[ \t]*{CRM_STATEMENT_START}", code)
 
 
 class _Commands:
@@ -230,7 +241,7 @@ class _Commands:
         """The first call that has defined something, by part and id."""
         self.seen: set[tuple[int, str]] = set()
         """The offset and the words of each defining command so far."""
-        self.reset = False
+        self.may_have_deleted = False
         """Whether a command that may delete something was left out. A second definition of an id is then no
         mistake."""
 
@@ -244,7 +255,7 @@ class _Commands:
         `words` are its arguments."""
         if _DELETES.match(words):
             if not call.always_runs:
-                self.reset = True
+                self.may_have_deleted = True
                 return None
             self.seen.clear()
             self.defined.clear()
@@ -257,7 +268,7 @@ class _Commands:
             self.seen.add((call.text_with_prompt.start, words))
             earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
             if earlier is not call and (
-                self.reset or not (call.always_runs and earlier.always_runs)
+                self.may_have_deleted or not (call.always_runs and earlier.always_runs)
             ):
                 # A second definition is an alternative if the first may not be in effect. Outside any
                 # branch, it gets a key of its own: no `if` has the number -1.
@@ -265,14 +276,14 @@ class _Commands:
         return part
 
 
-class _PartCollector:
-    """Collects the configurations from the calls of a script. With `notes`, lines between the commands may
+class PartCollector:
+    """Collects the configurations from the calls of a script. In notes, lines between the commands may
     be crm statements."""
 
-    def __init__(self, source: Source, *, notes: bool) -> None:
-        self.source, self.notes = source, notes
+    def __init__(self, source: Source, *, is_notes: bool) -> None:
+        self.source, self.is_notes = source, is_notes
         self.programs = {CRM: _Commands(), PCS: _Commands()}
-        self.remarks: list[Piece] = []
+        self.pending_suppressions: list[Piece] = []
         """The `hadoctor:` comments that wait for the next command."""
         self.files: dict[str, list[Piece] | None] = {}
         """What is written to each file; None if that is not known."""
@@ -310,16 +321,16 @@ class _PartCollector:
             self.runs_crm |= step.kind == "crm"
             self._write(CRM, _MAIN, [step.piece], changes=False)
         elif REMARK_PREFIX.decode() in step.piece.text:
-            self.remarks.append(step.piece)
-        elif self.notes and not step.piece.text.rstrip().endswith("\\"):
+            self.pending_suppressions.append(step.piece)
+        elif self.is_notes and not step.piece.text.rstrip().endswith("\\"):
             crm.line([step.piece])
 
     def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
-        """Appends a command to a part, after the remarks that wait for it."""
+        """Appends a command to a part, after the `hadoctor:` comments that wait for it."""
         commands = self.programs[kind]
-        for remark in self.remarks:
-            commands.line([remark], part)
-        self.remarks.clear()
+        for comment in self.pending_suppressions:
+            commands.line([comment], part)
+        self.pending_suppressions.clear()
         commands.line(pieces, part)
         if changes:
             commands.changed.add(part)
@@ -327,7 +338,7 @@ class _PartCollector:
     def _call(self, call: Call) -> None:
         name = call.program.name
         if call.comment and REMARK_PREFIX.decode() in call.comment.text:
-            self.remarks.append(call.comment)
+            self.pending_suppressions.append(call.comment)
         if name == PCS:
             self._pcs(call)
         elif name.lower() == CRM:
@@ -335,7 +346,7 @@ class _PartCollector:
         elif call.outputs or name == "tee":
             self._files(call)
         elif (
-            self.notes
+            self.is_notes
             and name not in COMMANDS
             and re.fullmatch(_POSSIBLE_STATEMENT, call.text_with_prompt.text)
         ):
@@ -369,11 +380,10 @@ class _PartCollector:
         if words.startswith("- "):
             # A line such as `crm configure - enters the configuration level` only describes a command.
             return
-        # `COMMANDS` are the commands of the crm shell, as opposed to the statements that define something.
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
         # With a statement among its arguments, crm reads only the answers to its questions.
         asks = call.input and (
-            re.match(_STATEMENT, words) or re.fullmatch(_ANSWERS, call.input.content.text)
+            re.match(CRM_STATEMENT_START, words) or re.fullmatch(_ANSWERS, call.input.content.text)
         )
         if call.input and not asks:
             if call.input.line.start < call.text_with_prompt.start:
@@ -382,7 +392,7 @@ class _PartCollector:
             self._statements(call, call.input, pieces)
         elif not changes:
             self.programs[CRM].line(pieces)
-            self.programs[CRM].reset |= bool(_DELETES.match(words))
+            self.programs[CRM].may_have_deleted |= bool(_DELETES.match(words))
         elif (part := self.programs[CRM].place(call, words)) is not None:
             self._write(CRM, part, pieces, changes=True)
 
@@ -395,7 +405,7 @@ class _PartCollector:
             for piece in stdin.content.value
         ]
         text = "".join(piece.text for piece in pieces)
-        changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{_STATEMENT}", text))
+        changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{CRM_STATEMENT_START}", text))
         part = self.programs[CRM].place(call, "") if changes else _MAIN
         if pieces and part is not None:
             marker = added_piece(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
@@ -448,7 +458,7 @@ def _is_crm_file(path: str, text: str) -> bool:
     """Returns whether a file that a script writes contains crm text."""
     if text.startswith("#!") or path.endswith((".md", ".sh")):
         return False
-    named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{_STATEMENT}", text)
+    named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{CRM_STATEMENT_START}", text)
     return bool(named or NOTATIONS[CRM].detect(text))
 
 
@@ -458,8 +468,6 @@ def _for_crm(piece: Piece) -> Piece:
     stray = piece.end - piece.start == 1 and piece.text in ("\\'", '\\"')
     return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))
 
-
-# Mistakes that hadoctor's parsers tolerate, but a shell that runs the file does not.
 
 _FAILS_WITH_CR = r"(?m)(?:\A#![^\r\n]*|(?:^|[; \t])(?:fi|done|esac)|^[ \t]*\})(\r+)$"
 """A line end with which the whole script fails: with the CR, the interpreter is not found, or a keyword such
@@ -488,7 +496,7 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     runs directly, such as a saved session, has none."""
     if not runs_as_is(file):
         return []
-    lines = list(_LOGICAL_LINE.finditer(file.text))
+    lines = list(LOGICAL_LINE.finditer(file.text))
     starts = [line.start() for line in lines]
 
     def line_of(offset: int) -> int:
@@ -511,13 +519,13 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     found += (fault for n in on_line for fault in _early_ends(file, flow, lines[n], on_line[n]))
     if on_line and (unclosed := _unclosed_block(file)):
         found.append(unclosed)
-    for damage, start, end in dict.fromkeys(flow.tolerated_errors):
+    for error_kind, start, end in dict.fromkeys(flow.tolerated_errors):
         at = origin(flow.source.span(start, end))
         calls = (
-            after_input if damage is ToleratedErrorKind.BLANKS_AT_HEREDOC_END else on_line
+            after_input if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END else on_line
         ).get(line_of(start))
-        if calls and _breaks(damage, at, calls[-1]):
-            found.append(Fault(damage.value, at, _meant(damage, at), calls))
+        if calls and _breaks(error_kind, at, calls[-1]):
+            found.append(Fault(error_kind.value, at, _correction(error_kind, at), calls))
     if fatal := b"\r" in file.data and re.search(_FAILS_WITH_CR, file.text):
         found.append(Fault(ToleratedErrorKind.CR.value, file.span(*fatal.span(1)), ""))
     if file.text.startswith(BOM) and (0 in on_line or file.text.startswith(f"{BOM}#!")):
@@ -550,7 +558,9 @@ def _early_ends(
             if match := re.compile(r"\\[ \t]+#").match(file.text, place.start):
                 yield Fault(_COMMENT, file.span(*match.span()), None, [call])
                 return
-        for cause, pattern in ends.items() if places else ():
+        if not places:
+            continue
+        for cause, pattern in ends.items():
             if match := re.compile(pattern).match(file.text, places[-1].end):
                 yield Fault(cause, file.span(*match.span(1)), None, [call])
 
@@ -567,27 +577,27 @@ def _unclosed_block(file: Source) -> Fault | None:
     return None
 
 
-def _breaks(damage: ToleratedErrorKind, at: Span, call: Call) -> bool:
+def _breaks(error_kind: ToleratedErrorKind, at: Span, call: Call) -> bool:
     """Returns whether damage has to be reported for a line whose last cluster command is `call`."""
     text, is_pcs = at.source.text, call.program.name == PCS
-    if damage is ToleratedErrorKind.CR and text[at.start - 1] != "\\":
+    if error_kind is ToleratedErrorKind.CR and text[at.start - 1] != "\\":
         # The crm shell strips its last argument, and pcs does not get the end of a later command.
         last_words = text[max(0, at.start - 200) : at.start].rpartition("\n")[2].rpartition(PCS)[2]
         return is_pcs and not re.search(r";|\||&&|\)", last_words)
     # The reader of crm text reports an open quote itself.
-    return is_pcs or damage is not ToleratedErrorKind.QUOTE
+    return is_pcs or error_kind is not ToleratedErrorKind.QUOTE
 
 
-def _meant(damage: ToleratedErrorKind, at: Span) -> str | None:
+def _correction(error_kind: ToleratedErrorKind, at: Span) -> str | None:
     """Returns the text that belongs in the place of damage; None if that is not certain."""
     text = at.source.text
     written = text[at.start : at.end]
-    if damage is ToleratedErrorKind.BLANKS_AT_HEREDOC_END:
+    if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END:
         return written.strip()
     # If a command follows, the backslash may be the mistake.
-    joins_commands = re.match(rf"\s*{_CLUSTER_COMMAND}", text[at.end : at.end + 200])
-    if damage is ToleratedErrorKind.CR or (
-        damage is ToleratedErrorKind.BLANK_AFTER_BACKSLASH and not joins_commands
+    joins_commands = re.match(rf"\s*{CLUSTER_COMMAND}", text[at.end : at.end + 200])
+    if error_kind is ToleratedErrorKind.CR or (
+        error_kind is ToleratedErrorKind.BLANK_AFTER_BACKSLASH and not joins_commands
     ):
         return None if written.strip() else ""
     return None
@@ -598,7 +608,7 @@ def _look_alikes(file: Source, line: re.Match[str], calls: Sequence[Call]) -> It
     if line[0].isascii():
         return
     has_secret = any(file.secrets_within(*line.span()))
-    for meant, start, end in _retyped(line, as_is=True):
+    for meant, start, end in ascii_pieces(line, is_run_by_shell=True):
         if (written := file.text[start:end]) != meant and (start, written) != (0, BOM):
             character = decode_utf8(written)
             # A soft hyphen may stand for a hyphen or for nothing, and any character may belong to a secret.
@@ -607,36 +617,40 @@ def _look_alikes(file: Source, line: re.Match[str], calls: Sequence[Call]) -> It
             yield Fault(cause, file.span(start, end), meant if is_safe else None, calls)
 
 
-def _with_damage(found: list[EmbeddedPart], all_faults: Sequence[Fault]) -> list[EmbeddedPart]:
+def with_fault_findings(
+    found: list[EmbeddedPart], all_faults: Sequence[Fault]
+) -> list[EmbeddedPart]:
     """Returns the parts with one finding for each cause of faults. The finding is added to the first part of
     the program (pcs or crm) whose commands are broken."""
+    if not found:
+        return []
     by_cause: dict[str, list[Fault]] = {}
     for fault in all_faults:
         by_cause.setdefault(fault.cause, []).append(fault)
     found, kinds = list(found), [part.kind for part in found]
-    for alike in by_cause.values() if found else ():
-        hit = (call.program.name for fault in alike for call in fault.calls[:1])
+    for same_cause in by_cause.values():
+        hit = (call.program.name for fault in same_cause for call in fault.calls[:1])
         number = next((kinds.index(name) for name in hit if name in kinds), 0)
         found[number] = found[number]._replace(
-            shell_syntax_findings=(*found[number].shell_syntax_findings, _finding(alike))
+            shell_syntax_findings=(*found[number].shell_syntax_findings, _finding(same_cause))
         )
     return found
 
 
-def _finding(alike: Sequence[Fault]) -> Finding:
+def _finding(same_cause: Sequence[Fault]) -> Finding:
     """Returns the finding for all faults with the same cause."""
-    first, file = alike[0], alike[0].at.source
+    first, file = same_cause[0], same_cause[0].at.source
     edits = tuple(
-        Edit(fault.at, fault.correction) for fault in alike if fault.correction is not None
+        Edit(fault.at, fault.correction) for fault in same_cause if fault.correction is not None
     )
     fix = Fix("restore the plain text", edits)
-    if len(edits) < len(alike):
+    if len(edits) < len(same_cause):
         fix = guided("correct it by hand")
     elif first.cause == ToleratedErrorKind.CR.value and re.match(r".*\r\n", file.text):
         ends = re.finditer(r"(?<!\r)\r+(?=\n)", file.text)
         fix = Fix("use LF as the line end", tuple(Edit(file.span(*cr.span()), "") for cr in ends))
     read_as_written = first.cause in (_SEMICOLON, _LOST_BACKSLASH, _COMMENT)
-    lines = {fault.at.line: fault.at for fault in reversed(alike)}
+    lines = {fault.at.line: fault.at for fault in reversed(same_cause)}
     return Finding(
         first.cause,
         first.at,
@@ -646,8 +660,6 @@ def _finding(alike: Sequence[Fault]) -> Finding:
         fix=fix,
     )
 
-
-# Scripts made of steps that need not all run: the blocks of a guide, or tasks with conditions.
 
 Step = tuple[Sequence[Piece], bool]
 """Some commands, and whether they may be left out."""

@@ -1,10 +1,12 @@
-"""Templates, and texts with placeholders: what is literal is checked, the rest is unknown.
+"""Reads templates, and texts with placeholders: what is literal is checked, the rest is unknown.
 
-No rule knows about unknown values. The text is read several times, each time with other stand-in values,
-branches and numbers of loop iterations; `engine/templates.py` keeps what all of these readings agree on.
-Everything else that asks for the configuration is told that it is unknown.
+No rule knows about unknown values. The text is read several times, each time with other stand-in
+values, branches and numbers of loop iterations; `engine/templates.py` keeps what all of these readings
+agree on. Everything else that asks for the configuration is told that it is unknown.
 
-`placeholders` finds the tags and placeholders, follows conditions and loops, and chooses the stand-ins."""
+* `readings` is the entry point, and `template_text` fills in a text for one reading.
+* `tags` and `placeholders` find what is not literal, and `salt` finds templates without such a name.
+* `branches` follows conditions and loops, and `stand_ins` chooses the values."""
 
 from __future__ import annotations
 
@@ -19,15 +21,25 @@ from itertools import islice
 
 from hadoctor.collect.inputs.folders import head_of, is_local_file
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, PCS_CONFIG, is_template
-from hadoctor.collect.inputs.templates import placeholders
 from hadoctor.collect.inputs.templates.placeholders import (
     BLANKED,
-    UNKNOWN,
+    CONTROL_MARK,
+    PLACEHOLDER_MARK,
     PlaceholderWord,
     Role,
+    StandIns,
+    Tag,
+    TemplateBlock,
+    conditions_by_reading,
+    cover_control_tags,
     cover_placeholders,
     find_placeholders,
-    holes,
+    flatten,
+    parse_blocks,
+    placeholder_words,
+    sample_values,
+    selected_blocks,
+    tags,
 )
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import AlteredConf
@@ -53,7 +65,7 @@ NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
 _MAX_LISTED = 6
 _REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
 """Options that refer to nodes or resources."""
-_REFERS = r"\b(?:(?:co)?location|order|(?:mod)?group) "
+_REFERRING_KEYWORD = r"\b(?:(?:co)?location|order|(?:mod)?group) "
 """The keywords of the statements and commands whose words are mostly names of resources."""
 
 
@@ -73,26 +85,25 @@ def subject_of_template(
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
-    text = _TemplateText(source, kind, unknown, pasted=pasted)
-    if not text.holes and (text.finished or not text.control):
+    text = TemplateText(source, kind, unknown, pasted=pasted)
+    if not text.placeholder_words and (text.is_ready_to_load or not text.control_tags):
         return None
     blocks = (
-        placeholders.blocks(text.tags, len(source.data))
-        if len(source.data) <= MAX_TEMPLATE_SIZE
-        else None
+        parse_blocks(text.tags, len(source.data)) if len(source.data) <= MAX_TEMPLATE_SIZE else None
     )
     if not blocks and text.only_blanked:
         return None
     readings = []
     # There are at least four readings, even without conditions, so that the stand-in values vary.
-    for number, holds in enumerate(placeholders.conditions_by_reading(blocks, 4) if blocks else ()):
-        values = placeholders.StandIns(number)
-        chosen = list(placeholders.selected_blocks(blocks or [], holds, number))
-        filled = DerivedSource(source, text.pieces(chosen, values))
+    all_conditions = conditions_by_reading(blocks, 4) if blocks else []
+    for number, holds in enumerate(all_conditions):
+        stand_ins = StandIns(number)
+        chosen = list(selected_blocks(blocks or [], holds, number))
+        filled = DerivedSource(source, text.pieces(chosen, stand_ins))
         parsed = read(filled)
         if isinstance(parsed, Input):
             return parsed
-        has_nodes = any(hole.role is Role.NODES for hole in text.holes)
+        has_nodes = any(word.role is Role.NODES for word in text.placeholder_words)
         if kind != CONF and (has_nodes or text.has_unknown_lines):
             from hadoctor.collect.inputs.pacemaker import as_partial
 
@@ -101,59 +112,64 @@ def subject_of_template(
             # which is in `parts`, is unknown.
             parsed = parsed._replace(parts=()) if has_nodes else parsed
         included = [(block.start, block.end) for block, _ in chosen]
-        readings.append(Reading(parsed, filled, included, values.names))
+        readings.append(Reading(parsed, filled, included, stand_ins.names))
     return _template_subject(text, targets, readings, read, blocks or [])
 
 
-class _TemplateText:
-    """A text with its tags and holes. A hole is a word or value with placeholders in it."""
+class TemplateText:
+    """A text with its tags, and the words and values that have placeholders in them."""
 
     def __init__(
         self, source: Source, kind: str, unknown: Sequence[tuple[int, int]], *, pasted: bool
     ) -> None:
         self.source, self.kind, self.pasted, self.unknown = source, kind, pasted, unknown
-        self.tags = [] if kind == PCS_CONFIG else list(placeholders.tags(source.text))
-        bare = placeholders.cover_control_tags(source.text, self.tags)
-        self.control = [tag for tag in self.tags if tag.kind != "value"]
+        self.tags = [] if kind == PCS_CONFIG else list(tags(source.text))
+        bare = cover_control_tags(source.text, self.tags)
+        self.control_tags = [tag for tag in self.tags if tag.kind != "value"]
         """The tags that print no value: conditions, loops, comments and the like."""
         self.places = find_placeholders(bare, kind, self.tags, unknown)
         """The start and end of each placeholder."""
-        self.mask = cover_placeholders(bare, self.places)
-        """The text with placeholders overwritten by UNKNOWN, and control tags by SILENT."""
-        self.holes = list(filter(self._is_real_hole, holes(self.mask, kind) if self.places else ()))
-        # In a finished configuration, what looks like a placeholder may be a real value. So such words are
-        # only treated as placeholders if at least one of them certainly is one.
-        if self.finished and not any(map(self._is_certain, self.holes)):
-            self.holes = list(filter(self._is_blanked, self.holes))
-        self.only_blanked = bool(self.holes) and all(map(self._is_blanked, self.holes))
-        self._starts = [hole.start for hole in self.holes]
-        self.has_unknown_lines = any(hole.role is Role.LINES for hole in self.holes) or any(
-            tag.kind == "include" for tag in self.control
+        self.masked_text = cover_placeholders(bare, self.places)
+        """The text with placeholders overwritten by PLACEHOLDER_MARK, and control tags by CONTROL_MARK."""
+        self.placeholder_words = list(
+            filter(
+                self._is_unknown, placeholder_words(self.masked_text, kind) if self.places else ()
+            )
         )
+        # In a configuration that is ready to load, what looks like a placeholder may be a real value. So
+        # such words are only treated as placeholders if at least one of them certainly is one.
+        if self.is_ready_to_load and not any(map(self._is_certain, self.placeholder_words)):
+            self.placeholder_words = list(filter(self._is_blanked, self.placeholder_words))
+        self.only_blanked = bool(self.placeholder_words) and all(
+            map(self._is_blanked, self.placeholder_words)
+        )
+        self._starts = [word.start for word in self.placeholder_words]
+        self.has_unknown_lines = any(
+            word.role is Role.LINES for word in self.placeholder_words
+        ) or any(tag.kind == "include" for tag in self.control_tags)
 
     @cached_property
-    def finished(self) -> bool:
+    def is_ready_to_load(self) -> bool:
         """Returns whether the text is presented as a configuration that can be used as it is: it is a plain
         file, and neither a template by name or by its tags, nor a script."""
         source = self.source
         plain = self.kind in (CONF, CRM, CIB) and source.file is source
-        has_control = any(map(self._is_statement, self.control))
+        has_control = any(map(self._is_statement, self.control_tags))
         return plain and not (
-            has_control or self.declared or self.unknown or source.data[:2] == b"#!"
+            has_control or self.is_declared_template or self.unknown or source.data[:2] == b"#!"
         )
 
     @cached_property
-    def declared(self) -> bool:
+    def is_declared_template(self) -> bool:
         """Returns whether its name or a Salt state says that it is a template."""
         name = self.source.name
         if is_template(name):
             return True
         if not self.tags or self.source.file is not self.source:
             return False
-
         return is_rendered_by_salt(name)
 
-    def _is_statement(self, tag: placeholders.Tag) -> bool:
+    def _is_statement(self, tag: Tag) -> bool:
         """Returns whether a tag is a statement of a template language. `{% set … %}` selects no lines, but
         it counts at the start of a line, where it cannot be part of a value."""
         if tag.kind != "silent":
@@ -166,56 +182,56 @@ class _TemplateText:
         """Returns the places of the placeholders that begin in this range."""
         return self.places[bisect_left(self.places, (start,)) : bisect_left(self.places, (end,))]
 
-    def written(self, hole: PlaceholderWord) -> str:
-        return self.source.text[hole.start : hole.end]
+    def written(self, word: PlaceholderWord) -> str:
+        return self.source.text[word.start : word.end]
 
-    def _is_real_hole(self, hole: PlaceholderWord) -> bool:
-        """Returns whether a hole is treated as unknown, and not taken literally. A password may have any
+    def _is_unknown(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word is treated as unknown, and not taken literally. A password may have any
         character, so it is only unknown if all of it is placeholders."""
-        if self._is_blanked(hole):
+        if self._is_blanked(word):
             # A blanked secret or description is taken literally: the tools mask secrets themselves, and no
             # rule judges them. Outside pasted text, a value such as `xxx` may be meant literally, unless its
             # option takes a number, an address or a keyword.
-            is_free = _is_secret(hole, self.kind) or hole.key == "description"
+            is_free = is_secret_word(word, self.kind) or word.key == "description"
             return not is_free and (
-                self.pasted or (self._is_typed(hole) and not self._from_cluster)
+                self.pasted or (self._takes_typed_value(word) and not self._from_cluster)
             )
-        fills_hole = not self.mask[hole.start : hole.end].strip(UNKNOWN)
-        return not _is_secret(hole, self.kind) or fills_hole
+        fills_word = not self.masked_text[word.start : word.end].strip(PLACEHOLDER_MARK)
+        return not is_secret_word(word, self.kind) or fills_word
 
-    def _is_blanked(self, hole: PlaceholderWord) -> bool:
-        """Returns whether a hole has only values that somebody has blanked out, such as `10.0.x.x` or `***`.
+    def _is_blanked(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word has only values that somebody has blanked out, such as `10.0.x.x` or `***`.
         In a pasted text, those also include names such as `<ADDRESS>`."""
         pattern = f"{BLANKED}|(?:<|&lt;)[A-Za-z].*" if self.pasted else BLANKED
-        places = self.within(hole.start, hole.end)
+        places = self.within(word.start, word.end)
         return bool(places) and all(
             re.fullmatch(pattern, self.source.text[start:end]) for start, end in places
         )
 
-    def _is_typed(self, hole: PlaceholderWord) -> bool:
-        """Returns whether a hole is the value of an option that takes a number, an address or a keyword."""
-        samples = self._values(hole)
+    def _takes_typed_value(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word is the value of an option that takes a number, an address or a keyword."""
+        samples = self._values(word)
         return bool(samples) and "/" not in samples[0]
 
-    def _is_certain(self, hole: PlaceholderWord) -> bool:
-        """Returns whether a hole is certainly a placeholder, as no real configuration has such a word. The
+    def _is_certain(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word is certainly a placeholder, as no real configuration has such a word. The
         parameters of agents can hold commands, patterns and prose."""
-        text = self.written(hole)
-        if _is_secret(hole, self.kind) or (self.pasted and self._is_blanked(hole)):
+        text = self.written(word)
+        if is_secret_word(word, self.kind) or (self.pasted and self._is_blanked(word)):
             return False
         if re.search(r"\{\{ ?\w|<%=" if self.kind != CONF else r"\{\{|<%|\$\{", text):
             return True
-        if hole.key == "description" or self._from_cluster:
+        if word.key == "description" or self._from_cluster:
             return False
         if re.fullmatch(r"<[A-Z][A-Z\d_ -]+>", text) or re.search(r"@@\w+@@", text):
             return True
         # Where an option takes a number, an address or a keyword, a placeholder cannot be meant literally.
         # In a path it can.
-        if hole.role is Role.VALUE:
-            return self._is_typed(hole) or (self.kind == CONF and "{" in text)
+        if word.role is Role.VALUE:
+            return self._takes_typed_value(word) or (self.kind == CONF and "{" in text)
         # Notes and pasted sessions have all kinds of words, so only an invalid id or a variable in a
         # corosync.conf is certain.
-        invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
+        invalid = word.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
         return invalid or (self.kind == CONF and text.startswith("${"))
 
     @cached_property
@@ -225,24 +241,27 @@ class _TemplateText:
 
     def pieces(
         self,
-        chosen: list[tuple[placeholders.TemplateBlock, tuple[int, ...]]],
-        values: placeholders.StandIns,
+        chosen: list[tuple[TemplateBlock, tuple[int, ...]]],
+        stand_ins: StandIns,
     ) -> Iterator[Piece]:
         """Yields the text of one reading: the chosen blocks, with stand-ins for their placeholders. Each
-        block comes with `rounds`, the iteration numbers of the loops around it."""
+        block comes with the iteration numbers of the loops around it."""
         # A placeholder that also occurs outside all loops has the same value in each iteration.
         outside = {
             self.source.text[start:end]
-            for block, rounds in chosen
-            for start, end in (() if rounds else self.within(block.start, block.end))
+            for block, iterations in chosen
+            if not iterations
+            for start, end in self.within(block.start, block.end)
         }
-        for block, rounds in chosen:
-            pattern = re.compile(f"[^{placeholders.SILENT}]+")
-            for run in pattern.finditer(self.mask, block.start, block.end):
+        for block, iterations in chosen:
+            pattern = re.compile(f"[^{CONTROL_MARK}]+")
+            for run in pattern.finditer(self.masked_text, block.start, block.end):
                 at, end = run.span()
-                for start, stop, hole in self._ranges_to_replace(at, end):
+                for start, stop, word in self._ranges_to_replace(at, end):
                     text = self.source.text[start:stop]
-                    value = self._stand_in(hole, text, () if text in outside else rounds, values)
+                    value = self._stand_in(
+                        word, text, () if text in outside else iterations, stand_ins
+                    )
                     yield from (copied_piece(self.source, at, start), Piece(value, start, stop))
                     at = stop
                 yield copied_piece(self.source, at, end)
@@ -252,76 +271,76 @@ class _TemplateText:
     ) -> Iterator[tuple[int, int, PlaceholderWord]]:
         """Yields the ranges to replace: each placeholder, or all of a value that has a type."""
         first = max(0, bisect_left(self._starts, start) - 1)
-        for hole in self.holes[first : bisect_left(self._starts, end)]:
-            begins, ends = max(start, hole.start), min(end, hole.end)
+        for word in self.placeholder_words[first : bisect_left(self._starts, end)]:
+            begins, ends = max(start, word.start), min(end, word.end)
             places = self.within(begins, ends)
             # The key `ring` marks the link number in `ring{{ n }}_addr`. Only that part of the name is
             # replaced. A path keeps its literal parts too, as they tell which file system it is on.
-            if hole.key == "ring" or not (hole.role is Role.LINES or self._is_typed(hole)):
-                yield from ((*place, hole) for place in places)
+            if word.key == "ring" or not (word.role is Role.LINES or self._takes_typed_value(word)):
+                yield from ((*place, word) for place in places)
             elif places:
-                yield begins, ends, hole
+                yield begins, ends, word
 
-    def _values(self, hole: PlaceholderWord) -> tuple[str, ...]:
-        return (
-            tuple(placeholders.sample_values(hole.key, self.kind))
-            if hole.role is Role.VALUE
-            else ()
-        )
+    def _values(self, word: PlaceholderWord) -> tuple[str, ...]:
+        return tuple(sample_values(word.key, self.kind)) if word.role is Role.VALUE else ()
 
     def _stand_in(
         self,
-        hole: PlaceholderWord,
+        word: PlaceholderWord,
         text: str,
-        rounds: tuple[int, ...],
-        values: placeholders.StandIns,
+        iterations: tuple[int, ...],
+        stand_ins: StandIns,
     ) -> str:
         """Returns the text that replaces the placeholder `text` in one reading."""
-        if hole.role is Role.LINES:
+        if word.role is Role.LINES:
             return ""
-        if hole.role is Role.VALUE and self.kind != CONF and _is_secret(hole, self.kind):
+        if word.role is Role.VALUE and self.kind != CONF and is_secret_word(word, self.kind):
             return (
                 "***"  # The text does not have the secret, and a made-up word would count as one.
             )
-        if self._is_blanked(hole):
+        if self._is_blanked(word):
             # Two values that were blanked in the same way need not be the same.
-            rounds = (hole.start, *rounds)
-        choices = self._values(hole)
+            iterations = (word.start, *iterations)
+        choices = self._values(word)
         # Only the beginning of a path gets a sample path.
-        if choices and (self._is_typed(hole) or self.written(hole).startswith(text)):
-            return values.value(choices, _normalise_placeholder(text), rounds)
-        word = values.word(
-            _normalise_placeholder(text), rounds, name=hole.role in (Role.ID, Role.WORD, Role.NODES)
+        if choices and (self._takes_typed_value(word) or self.written(word).startswith(text)):
+            return stand_ins.value(choices, _normalise_placeholder(text), iterations)
+        made_up = stand_ins.word(
+            _normalise_placeholder(text),
+            iterations,
+            name=word.role in (Role.ID, Role.WORD, Role.NODES),
         )
-        return f"{word}=1" if hole.role is Role.PAIRS else word
+        return f"{made_up}=1" if word.role is Role.PAIRS else made_up
 
-    def is_defined(self, hole: PlaceholderWord) -> bool:
+    def is_defined(self, word: PlaceholderWord) -> bool:
         """Returns whether a word refers to an id with the same placeholders."""
-        name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
-        return hole.role is Role.WORD and _normalise_placeholder(name) in self._ids
+        name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(word)[:200])
+        return word.role is Role.WORD and _normalise_placeholder(name) in self._ids
 
-    def is_name(self, hole: PlaceholderWord) -> bool:
+    def is_name(self, word: PlaceholderWord) -> bool:
         """Returns whether a word is the name of one resource or constraint, as `ip_{{ sid }}` in a group."""
-        if hole.role is not Role.WORD:
-            return hole.role is Role.ID
-        statement = self.mask[hole.enclosing_range[0] : hole.start][:200]
-        has_literal_part = re.search(r"\w", self.mask[hole.start : hole.end])
-        return self.is_defined(hole) or bool(has_literal_part and re.search(_REFERS, statement))
+        if word.role is not Role.WORD:
+            return word.role is Role.ID
+        statement = self.masked_text[word.enclosing_range[0] : word.start][:200]
+        has_literal_part = re.search(r"\w", self.masked_text[word.start : word.end])
+        return self.is_defined(word) or bool(
+            has_literal_part and re.search(_REFERRING_KEYWORD, statement)
+        )
 
     @cached_property
     def _ids(self) -> set[str]:
         return {
-            _normalise_placeholder(self.written(hole))
-            for hole in self.holes
-            if hole.role is Role.ID
+            _normalise_placeholder(self.written(word))
+            for word in self.placeholder_words
+            if word.role is Role.ID
         }
 
     def may_define(self) -> Callable[[str], bool]:
         """Returns a function that tells whether a name may be an id that has placeholders."""
         masks = (
-            self.mask[hole.start : hole.end].split(UNKNOWN)
-            for hole in self.holes
-            if hole.role is Role.ID
+            self.masked_text[word.start : word.end].split(PLACEHOLDER_MARK)
+            for word in self.placeholder_words
+            if word.role is Role.ID
         )
         ends = {(parts[0], parts[-1]) for parts in masks}
         # An id with placeholders is known by its literal beginning and end. With very many of them, the
@@ -335,9 +354,9 @@ class _TemplateText:
         )
 
 
-def _is_secret(hole: PlaceholderWord, kind: str) -> bool:
-    """Returns whether a hole is the value of a secret. In a corosync.conf, `token` is a timeout."""
-    return hole.key == "key" or (kind != CONF and is_secret_name(hole.key.encode("latin-1")))
+def is_secret_word(word: PlaceholderWord, kind: str) -> bool:
+    """Returns whether a word is the value of a secret. In a corosync.conf, `token` is a timeout."""
+    return word.key == "key" or (kind != CONF and is_secret_name(word.key.encode("latin-1")))
 
 
 def _normalise_placeholder(text: str) -> str:
@@ -347,15 +366,19 @@ def _normalise_placeholder(text: str) -> str:
 
 
 def _template_subject(
-    text: _TemplateText,
+    text: TemplateText,
     targets: Targets,
     readings: list[Reading],
     read: Read,
-    blocks: list[placeholders.TemplateBlock],
+    blocks: list[TemplateBlock],
 ) -> Subject:
     source, kind = text.source, text.kind
     # The placeholders that are tags of a template language, such as `{{ name }}`.
-    tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
+    tagged = [
+        tag
+        for tag in text.tags
+        if tag.kind == "value" and text.masked_text[tag.start] == PLACEHOLDER_MARK
+    ]
     answer = _report_placeholders(text, complete=bool(readings))
     # Existing baseline files record such tags under COR002, PCM001 or PCM007. So the finding is passed to
     # those rules, in `AlteredConf` or `PacemakerFile.copy_or_template_finding`, and the baselines still
@@ -363,20 +386,26 @@ def _template_subject(
     baseline_finding = (
         _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
     )
-    raw = read(source) if (text.finished or text.pasted) and not baseline_finding else None
+    raw = read(source) if (text.is_ready_to_load or text.pasted) and not baseline_finding else None
     undefined, incomplete = _find_uncertainties(text, readings)
     template = Template(
         None if baseline_finding else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
-        # The next three are the conditions of each piece of text, the ranges whose text is unknown, and the
-        # ranges of the options and statements that depend on a placeholder.
-        [(block.start, block.conditions) for block in placeholders.flatten(blocks)],
-        [(hole.start, hole.end) for hole in text.holes if not text.is_name(hole)],
-        [hole.enclosing_range for hole in text.holes if not text.is_name(hole)],
-        incomplete,
-        rendered=not text.finished and (bool(text.control) or text.declared),
-        names=[*((hole.start, hole.end) for hole in text.holes if text.is_name(hole)), *undefined],
+        branches=[(block.start, block.conditions) for block in flatten(blocks)],
+        unknown=[
+            (word.start, word.end) for word in text.placeholder_words if not text.is_name(word)
+        ],
+        dependent_ranges=[
+            word.enclosing_range for word in text.placeholder_words if not text.is_name(word)
+        ],
+        incomplete=incomplete,
+        rendered=not text.is_ready_to_load
+        and (bool(text.control_tags) or text.is_declared_template),
+        names=[
+            *((word.start, word.end) for word in text.placeholder_words if text.is_name(word)),
+            *undefined,
+        ],
     )
     known: dict[type, object] = {Template: template}
     if kind == CONF:
@@ -409,12 +438,12 @@ def _template_subject(
 
 
 def _find_uncertainties(
-    text: _TemplateText, readings: list[Reading]
+    text: TemplateText, readings: list[Reading]
 ) -> tuple[list[tuple[int, int]], bool]:
     """Returns the places of the undefined names that a placeholder may define, and whether the text may
     have more in it than the readings show."""
     may_have_more = text.has_unknown_lines
-    affects_others = any(_affects_other_statements(hole, text) for hole in text.holes)
+    affects_others = any(_affects_other_statements(word, text) for word in text.placeholder_words)
     if text.kind == CONF:
         return [], may_have_more or affects_others
     from hadoctor.facts.kinds import PacemakerFile
@@ -429,7 +458,9 @@ def _find_uncertainties(
             None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
         ):
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
-            may_have_more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
+            may_have_more |= (
+                PLACEHOLDER_MARK in text.masked_text[at.start : min(at.end, at.start + 1000)]
+            )
         names = (
             *file.undefined_names,
             *(refusal.at for refusal in file.refusals if refusal.is_undefined_name),
@@ -440,31 +471,34 @@ def _find_uncertainties(
     return uncertain, may_have_more or affects_others or bool(uncertain)
 
 
-def _affects_other_statements(hole: PlaceholderWord, text: _TemplateText) -> bool:
+def _affects_other_statements(word: PlaceholderWord, text: TemplateText) -> bool:
     """Returns whether the value of a placeholder can change the meaning of other statements."""
-    if hole.role is Role.WORD:
-        return not text.is_defined(hole)
-    if hole.role is Role.PAIRS:
-        start = text.mask[hole.enclosing_range[0] : hole.enclosing_range[0] + 80].lstrip(
-            placeholders.SILENT
+    if word.role is Role.WORD:
+        return not text.is_defined(word)
+    if word.role is Role.PAIRS:
+        start = text.masked_text[word.enclosing_range[0] : word.enclosing_range[0] + 80].lstrip(
+            CONTROL_MARK
         )
         return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
-    return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, hole.key))
+    return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, word.key))
 
 
-def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Unchecked:
-    """Returns a finding for the placeholders in a finished configuration, or else what was not checked."""
+def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unchecked:
+    """Returns a finding for the placeholders in a configuration that is ready to load, or else what was not
+    checked."""
     source = text.source
-    public = (hole for hole in text.holes if not _is_secret(hole, text.kind))
+    public = (word for word in text.placeholder_words if not is_secret_word(word, text.kind))
     first_uses: dict[str, Span] = {}
-    for start, end in (place for hole in public for place in text.within(hole.start, hole.end)):
+    for start, end in (place for word in public for place in text.within(word.start, word.end)):
         name = " ".join(decode_for_display(source.masked(start, min(end, start + 200))).split())
         first_uses.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
-    fallback: PlaceholderWord | placeholders.Tag = text.holes[0] if text.holes else text.control[0]
+    fallback: PlaceholderWord | Tag = (
+        text.placeholder_words[0] if text.placeholder_words else text.control_tags[0]
+    )
     at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
     listed = ", ".join(f"'{name}'" for name in islice(first_uses, _MAX_LISTED))
     listed += f" and {len(first_uses) - _MAX_LISTED} more" if len(first_uses) > _MAX_LISTED else ""
-    if text.finished and not (text.pasted and text.only_blanked):
+    if text.is_ready_to_load and not (text.pasted and text.only_blanked):
         return Finding(
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
@@ -477,9 +511,9 @@ def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Un
     return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
 
 
-def _as_in_baselines(finding: Finding, text: _TemplateText, targets: Targets) -> Finding:
+def _as_in_baselines(finding: Finding, text: TemplateText, targets: Targets) -> Finding:
     """Returns the finding in the form that existing baseline files have recorded, so that they still match
-    it. That concerns its place, and whether it says that corosync rejects the file (`blocks`)."""
+    it. That concerns its place, and whether it says that corosync rejects the file."""
     from hadoctor.collect.inputs.altered import is_rejected_by_corosync
 
     source, start = text.source, finding.at.start
@@ -490,9 +524,6 @@ def _as_in_baselines(finding: Finding, text: _TemplateText, targets: Targets) ->
         blocks=Blocks.LOAD if is_rejected_by_corosync(source, targets.corosync) else None
     )
 
-
-# Salt's templates keep the name of the file that they become. Only the state files (`.sls`) show that they
-# are templates.
 
 _MAX_LEVELS = 4
 """How many folders are searched for state files, going upwards. This is enough for a template in

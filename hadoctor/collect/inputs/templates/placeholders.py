@@ -1,5 +1,4 @@
-"""Finds the placeholders and control tags in a template, and chooses the branches and stand-in values for
-each reading (one way to fill it in)."""
+"""Finds the placeholders in a template, and works out what each of them stands for."""
 
 from __future__ import annotations
 
@@ -13,8 +12,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.language import CIB, CONF, PCS, PCS_CONFIG
 
-UNKNOWN = "\x01"
-"""The character with which placeholders are overwritten in a copy of the text (the "mask"), so that all
+PLACEHOLDER_MARK = "\x01"
+"""The character with which placeholders are overwritten in a copy of the text, so that all
 offsets stay the same."""
 
 _NAME = r"[A-Za-z_][\w.-]{0,80}"
@@ -102,22 +101,28 @@ def find_placeholders(
     places = [(tag.start, tag.end) for tag in all_tags if tag.kind == "value"]
     covered = cover_placeholders(text, places)
     places += (
-        (start, end) for start, end in unknown if {UNKNOWN, SILENT}.isdisjoint(covered[start:end])
+        (start, end)
+        for start, end in unknown
+        if {PLACEHOLDER_MARK, CONTROL_MARK}.isdisjoint(covered[start:end])
     )
     places.sort()
-    comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
+    comment = _COMMENTS.get(kind, rf"^[ \t{CONTROL_MARK}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
     plain = cover_placeholders(text, places)
     plain = _QUOTES.sub(_blank_single_quoted, plain) if kind == PCS else plain
     places, starts = [], dict(places)
-    for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}|{BLANKED}", plain):
+    for match in re.finditer(
+        rf"(?m)(?P<comment>{comment})|{PLACEHOLDER_MARK}+|{styles}|{BLANKED}", plain
+    ):
         start, end = match.span()
-        # Tags that touch each other are one run of UNKNOWN. Split it into the single tags again.
+        # Tags that touch each other are one run of marks. Split it into the single tags again.
         if start in starts:
             while start < end and start in starts:
                 places.append((start, starts[start]))
                 start = starts[start]
-        elif not match["comment"] and not re.match(f"{_AGENT_VARIABLE}|{UNKNOWN}", match[0]):
+        elif not match["comment"] and not re.match(
+            f"{_AGENT_VARIABLE}|{PLACEHOLDER_MARK}", match[0]
+        ):
             places.append((start, end))
     return places
 
@@ -127,7 +132,9 @@ def _blank_single_quoted(quoted: re.Match[str]) -> str:
     return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
 
 
-def cover_placeholders(text: str, places: list[tuple[int, int]], mark: str = UNKNOWN) -> str:
+def cover_placeholders(
+    text: str, places: list[tuple[int, int]], mark: str = PLACEHOLDER_MARK
+) -> str:
     """Returns the text with these places overwritten by `mark`."""
     parts: list[str] = []
     at = 0
@@ -137,59 +144,67 @@ def cover_placeholders(text: str, places: list[tuple[int, int]], mark: str = UNK
     return "".join((*parts, text[at:]))
 
 
-def holes(mask: str, kind: str) -> list[PlaceholderWord]:
-    """Returns the "holes" of a template, in order: the words and values that have placeholders in them.
-    `mask` is the text with its tags and placeholders covered."""
+def placeholder_words(masked_text: str, kind: str) -> list[PlaceholderWord]:
+    """Returns the words and values that have placeholders in them, in order. The tags and placeholders in
+    the text must be covered."""
     candidates = (
-        _holes_in_conf(mask)
+        _words_in_conf(masked_text)
         if kind == CONF
-        else _holes_in_xml(mask)
+        else _words_in_xml(masked_text)
         if kind == CIB
-        else _holes_in_words(mask, kind)
+        else _words_in_commands(masked_text, kind)
     )
     trimmed = (
-        _trimmed(hole, mask) for hole in candidates if UNKNOWN in mask[hole.start : hole.end]
+        _trimmed(word, masked_text)
+        for word in candidates
+        if PLACEHOLDER_MARK in masked_text[word.start : word.end]
     )
-    return sorted(trimmed, key=lambda hole: hole.start)
+    return sorted(trimmed, key=lambda word: word.start)
 
 
-def _trimmed(hole: PlaceholderWord, mask: str) -> PlaceholderWord:
-    word = mask[hole.start : hole.end]
-    edges = f"{SILENT} \t\r\"'"
-    start = hole.end - len(word.lstrip(edges))
-    return hole._replace(start=start, end=start + len(word.strip(edges)))
+def _trimmed(word: PlaceholderWord, masked_text: str) -> PlaceholderWord:
+    text = masked_text[word.start : word.end]
+    edges = f"{CONTROL_MARK} \t\r\"'"
+    start = word.end - len(text.lstrip(edges))
+    return word._replace(start=start, end=start + len(text.strip(edges)))
 
 
-def _holes_in_conf(mask: str) -> Iterator[PlaceholderWord]:
-    for line in re.finditer(r"(?m)^.+", mask):
+def _words_in_conf(masked_text: str) -> Iterator[PlaceholderWord]:
+    for line in re.finditer(r"(?m)^.+", masked_text):
         key, colon, _ = line[0].partition(":")
-        start, end = around = line.span()
+        start, end = enclosing_range = line.span()
         if colon:
             # In `ring{{ n }}_addr`, the placeholder in the key is a link number, which gets the key `ring`.
             # In any other key, it is an unknown word.
-            name = re.sub(f"{UNKNOWN}+", "X", key.strip(f" \t{SILENT}"))
+            name = re.sub(f"{PLACEHOLDER_MARK}+", "X", key.strip(f" \t{CONTROL_MARK}"))
             role = Role.VALUE if name == "ringX_addr" else Role.WORD
             yield PlaceholderWord(
-                start, start + len(key), role, around, "ring" * (role is Role.VALUE)
+                start, start + len(key), role, enclosing_range, "ring" if role is Role.VALUE else ""
             )
             yield PlaceholderWord(
-                start + len(key) + 1, end, Role.VALUE, around, re.sub(r"^ring\d_", "ringX_", name)
+                start + len(key) + 1,
+                end,
+                Role.VALUE,
+                enclosing_range,
+                re.sub(r"^ring\d_", "ringX_", name),
             )
         elif "{" in key:
-            yield PlaceholderWord(start, start + key.index("{"), Role.WORD, around)
-            yield PlaceholderWord(start + key.index("{") + 1, end, Role.LINES, around)
+            yield PlaceholderWord(start, start + key.index("{"), Role.WORD, enclosing_range)
+            yield PlaceholderWord(start + key.index("{") + 1, end, Role.LINES, enclosing_range)
         else:
             for run in re.finditer(r"[^}]+", key):
-                yield PlaceholderWord(start + run.start(), start + run.end(), Role.LINES, around)
+                yield PlaceholderWord(
+                    start + run.start(), start + run.end(), Role.LINES, enclosing_range
+                )
 
 
-def _holes_in_xml(mask: str) -> Iterator[PlaceholderWord]:
-    for tag in re.finditer(rf"<[^<>]*>|{UNKNOWN}+", mask):
-        if UNKNOWN not in tag[0]:
+def _words_in_xml(masked_text: str) -> Iterator[PlaceholderWord]:
+    for tag in re.finditer(rf"<[^<>]*>|{PLACEHOLDER_MARK}+", masked_text):
+        if PLACEHOLDER_MARK not in tag[0]:
             continue
         start, attributes = tag.start(), list(re.finditer(_ATTRIBUTE, tag[0]))
         name = next((attribute[2][1:-1] for attribute in attributes if attribute[1] == "name"), "")
-        resource = _end_of_resource(mask, tag) if _NEXT_RESOURCE.match(tag[0]) else 0
+        resource = _end_of_resource(masked_text, tag) if _NEXT_RESOURCE.match(tag[0]) else 0
         for attribute in attributes:
             role = (
                 Role.ID
@@ -200,56 +215,56 @@ def _holes_in_xml(mask: str) -> Iterator[PlaceholderWord]:
             )
             role = Role.WORD if role is Role.ID and tag[0].startswith("<resource_ref") else role
             key = name if attribute[1] == "value" else attribute[1]
-            around = (
+            enclosing_range = (
                 tag.span()
                 if attribute[1] == "value"
                 else (start + attribute.start(), start + attribute.end())
             )
             if role is Role.WORD and resource:
-                around = start, resource
+                enclosing_range = start, resource
             yield PlaceholderWord(
-                start + attribute.start(2), start + attribute.end(2), role, around, key
+                start + attribute.start(2), start + attribute.end(2), role, enclosing_range, key
             )
         outside = re.sub(_ATTRIBUTE, lambda match: " " * len(match[0]), tag[0])
-        for run in re.finditer(f"{UNKNOWN}+", outside):
+        for run in re.finditer(f"{PLACEHOLDER_MARK}+", outside):
             yield PlaceholderWord(start + run.start(), start + run.end(), Role.LINES, tag.span())
 
 
-def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
+def _end_of_resource(masked_text: str, tag: re.Match[str]) -> int:
     """Returns where the resource that begins with `tag` ends. All of its parameters and operations depend
     on its agent."""
-    following = _NEXT_RESOURCE.search(mask, tag.end())
+    following = _NEXT_RESOURCE.search(masked_text, tag.end())
     return tag.end() if tag[0].endswith("/>") or not following else following.start()
 
 
-def _holes_in_words(mask: str, kind: str) -> Iterator[PlaceholderWord]:
+def _words_in_commands(masked_text: str, kind: str) -> Iterator[PlaceholderWord]:
     words: list[re.Match[str]] = []
-    for token in _WORDS.finditer(mask + "\n\n"):
-        if token["word"] and token[0].strip(SILENT):
+    for token in _WORDS.finditer(masked_text + "\n\n"):
+        if token["word"] and token[0].strip(CONTROL_MARK):
             words.append(token)
         elif token["end"] and words:
             comment = (n for n, word in enumerate(words) if n and kind == PCS and word[0][0] == "#")
-            yield from _holes_in_statement(words[: next(comment, None)], kind)
+            yield from _words_in_statement(words[: next(comment, None)], kind)
             words = []
 
 
-def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[PlaceholderWord]:
-    texts = [word[0].replace(SILENT, "") for word in words]
+def _words_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[PlaceholderWord]:
+    texts = [word[0].replace(CONTROL_MARK, "") for word in words]
     statement = words[0].start(), words[-1].end()
-    if texts[0].startswith(UNKNOWN):
+    if texts[0].startswith(PLACEHOLDER_MARK):
         yield PlaceholderWord(*statement, Role.LINES, statement)
         return
     # A placeholder that is a whole word can stand for any number of options, but only where options may
-    # follow. `pairs` says whether they may follow the previous word.
+    # follow.
     takes_pairs = not {"cluster", "constraint", "location", "quorum"}.intersection(texts[:4])
     hosts = kind == PCS and re.search(_TAKES_HOSTS, " ".join(texts[:6]))
-    pairs = False
+    pairs_may_follow = False
     for number, (word, text) in enumerate(zip(words, texts, strict=True)):
         before = texts[max(0, number - 4) : number]
         key, equals, _ = word[0].partition("=")
         start, end = word.span()
         if equals:
-            name = key.replace(SILENT, "").strip("\"'")
+            name = key.replace(CONTROL_MARK, "").strip("\"'")
             yield PlaceholderWord(start, start + len(key), Role.WORD, statement)
             role = Role.ID if name in ("id", "$id") else Role.VALUE
             yield PlaceholderWord(start + len(key) + 1, end, role, (start, end), name)
@@ -262,11 +277,11 @@ def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Place
             yield PlaceholderWord(start, end, Role.VALUE, (start, end), name)
         elif hosts:
             yield PlaceholderWord(start, end, Role.NODES, (start, end))
-        elif kind != PCS and re.fullmatch(f"-?{UNKNOWN}+:", text):
+        elif kind != PCS and re.fullmatch(f"-?{PLACEHOLDER_MARK}+:", text):
             yield PlaceholderWord(
                 start, start + word[0].index(":"), Role.VALUE, (start, end), "score"
             )
-        elif pairs and before[-1] != "op" and not text.strip(UNKNOWN):
+        elif pairs_may_follow and before[-1] != "op" and not text.strip(PLACEHOLDER_MARK):
             yield PlaceholderWord(start, end, Role.PAIRS, statement)
         else:
             yield PlaceholderWord(start, end, Role.WORD, statement)
@@ -274,7 +289,9 @@ def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Place
             before[-2:-1] == ["create"] if kind == PCS else texts[0] == "primitive" and number == 2
         )
         opens = bool(equals) or after_agent or text in _BEFORE_PAIRS or text in ("set", "defaults")
-        pairs = takes_pairs and (opens or (pairs and UNKNOWN in text))
+        pairs_may_follow = takes_pairs and (
+            opens or (pairs_may_follow and PLACEHOLDER_MARK in text)
+        )
 
 
 def _is_id(before: list[str], kind: str) -> bool:
@@ -284,10 +301,8 @@ def _is_id(before: list[str], kind: str) -> bool:
     return len(before) == 1 and before[0] in _DEFINES
 
 
-# The control tags of Jinja, ERB, EPP and Go templates, and which lines they select.
-
-SILENT = "\x02"
-"""The character that overwrites the tags that print nothing, as `UNKNOWN` does for placeholders."""
+CONTROL_MARK = "\x02"
+"""The character that overwrites the tags that print nothing, as `PLACEHOLDER_MARK` does for placeholders."""
 MAX_NESTING = 64
 """The most conditions and loops around one line."""
 MAX_READINGS = 20
@@ -374,12 +389,12 @@ def _classify_tag(code: str) -> tuple[str, str]:
 
 
 def cover_control_tags(text: str, all_tags: list[Tag]) -> str:
-    """Returns the text with the tags that print nothing overwritten by SILENT. A line that has only such
-    tags is overwritten completely."""
+    """Returns the text with the tags that print nothing overwritten by CONTROL_MARK. A line that has only
+    such tags is overwritten completely."""
     places = [(tag.start, tag.end) for tag in all_tags if tag.kind != "value"]
-    text = cover_placeholders(text, places, SILENT)
-    alone = rf"(?m)^[ \t]*{SILENT}[ \t{SILENT}]*\r?$\n?"
-    return re.sub(alone, lambda line: SILENT * len(line[0]), text)
+    text = cover_placeholders(text, places, CONTROL_MARK)
+    alone = rf"(?m)^[ \t]*{CONTROL_MARK}[ \t{CONTROL_MARK}]*\r?$\n?"
+    return re.sub(alone, lambda line: CONTROL_MARK * len(line[0]), text)
 
 
 Conditions = dict[str, bool]
@@ -410,7 +425,7 @@ class _OpenBlock(NamedTuple):
     nobody reads."""
 
 
-def blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
+def parse_blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
     """Returns the blocks of a text of length `size`; None if the tags do not fit together."""
     stack, at = [_OpenBlock("", {}, {}, [])], 0
     for start, end, kind, condition in all_tags:
@@ -516,21 +531,25 @@ def _consistent(holds: Conditions, wanted: Conditions) -> Conditions:
 
 
 def selected_blocks(
-    tree: list[TemplateBlock], holds: Conditions, reading: int, rounds: tuple[int, ...] = ()
+    tree: list[TemplateBlock], holds: Conditions, reading: int, iterations: tuple[int, ...] = ()
 ) -> Iterator[tuple[TemplateBlock, tuple[int, ...]]]:
     """Yields the blocks of one reading, each with the iteration numbers of the loops around it."""
-    count = _iteration_count(reading, len(rounds) - 1)
-    known = {"loop.first": rounds[-1] == 0, "loop.last": rounds[-1] == count - 1} if rounds else {}
+    count = _iteration_count(reading, len(iterations) - 1)
+    known = (
+        {"loop.first": iterations[-1] == 0, "loop.last": iterations[-1] == count - 1}
+        if iterations
+        else {}
+    )
     for block in tree:
         if any(
             known.get(name, holds.get(name)) != value for name, value in block.conditions.items()
         ):
             continue
         if block.body is None:
-            yield block, rounds
+            yield block, iterations
             continue
-        for number in range(_iteration_count(reading, len(rounds))):
-            yield from selected_blocks(block.body, holds, reading, (*rounds, number))
+        for number in range(_iteration_count(reading, len(iterations))):
+            yield from selected_blocks(block.body, holds, reading, (*iterations, number))
 
 
 def _iteration_count(reading: int, depth: int) -> int:
@@ -539,8 +558,6 @@ def _iteration_count(reading: int, depth: int) -> int:
         return _ITERATION_COUNTS[reading % len(_ITERATION_COUNTS)]
     return 1 + reading % 2 if depth == 1 else 1
 
-
-# Values to put in the place of placeholders: plausible for their option, and different in each reading.
 
 _VALUES_BY_NAME = (
     (r"ring|ringnumber|linknumber", ("{link}",)),
@@ -595,7 +612,8 @@ def _corosync_values(key: str) -> Sequence[str]:
     if option.kind.bounds is None:
         return ("/path{reading}/{n}",) if option.kind is Kind.PATH else ()
     # The samples vary around the default. A time without a numeric default gets 4000 ms, anything else 0.
-    usual = int(option.default) if option.default.isdigit() else 4000 * (option.unit == "ms")
+    fallback = 4000 if option.unit == "ms" else 0
+    usual = int(option.default) if option.default.isdigit() else fallback
     low, high = option.low or 0, option.high or option.kind.bounds[1]
     numbers = (usual, usual * 10, usual // 2, usual * 3) if usual > 1 else (1, 0)
     return [str(min(high, max(low, number))) for number in numbers]
@@ -621,24 +639,24 @@ class StandIns:
     def _number(self, *key: object) -> int:
         return self._numbers.setdefault(key, len(self._numbers) + 1)
 
-    def value(self, samples: Sequence[str], text: str, rounds: tuple[int, ...]) -> str:
-        """Returns one of `samples` for the placeholder `text`. `rounds` has the iteration numbers of the
+    def value(self, samples: Sequence[str], text: str, iterations: tuple[int, ...]) -> str:
+        """Returns one of `samples` for the placeholder `text`. `iterations` has the numbers of the
         loops around it."""
-        number = self._number(text, rounds)
+        number = self._number(text, iterations)
         # Options with two values follow one of three sequences, so that two switches are not always on or
         # off together.
         turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
         chosen = samples[(turn if len(samples) == 2 else self.reading) % len(samples)]
         # corosync has 8 links. Adding 201 gives the number of the reading three digits, as in 10.201.0.1.
-        link = rounds[-1] % 8 if rounds else (number + self.reading) % 8
+        link = iterations[-1] % 8 if iterations else (number + self.reading) % 8
         return chosen.format(n=number, reading=self.reading + 201, link=link)
 
-    def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
+    def word(self, text: str, iterations: tuple[int, ...], *, name: bool) -> str:
         """Returns a made-up word for a placeholder. With `name`, the word only names something, so a
         message may quote the placeholder instead."""
         # A name begins with `zq`, and any other word with `zv`. `engine/templates.py` finds the names in
         # messages, and puts the placeholders back.
-        word = f"z{'q' if name else 'v'}{chr(ord('a') + self.reading)}{self._number(text, rounds)}z"
+        word = f"z{'q' if name else 'v'}{chr(ord('a') + self.reading)}{self._number(text, iterations)}z"
         if name:
             self.names[word] = text
         return word

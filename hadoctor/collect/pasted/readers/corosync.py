@@ -21,8 +21,6 @@ from hadoctor.facts.node.running import QdeviceState, QuorumState, Voters
 from hadoctor.facts.node.services import Daemons, Unreachable
 from hadoctor.model.address import Name, parse
 
-# What the tools print when their daemon is down.
-
 # Rows of the systemd unit that is down, the tool, and its message. Other errors of corosync's libraries are
 # not listed: they mean that corosync is busy, or that the user may not ask.
 _DAEMON_DOWN_ERRORS = (
@@ -66,8 +64,6 @@ DAEMON_DOWN_READERS = (
 )
 
 
-# Corosync's map of keys: `corosync-cmapctl`, and `corosync-objctl` of corosync 1.
-
 _TYPED_KEY = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
 _UNTYPED_KEY = r"\s{0,40}(runtime\.\S{1,255}?) ?="
 _FIRST_AND_LAST_KEYS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
@@ -76,6 +72,7 @@ beginning and its end."""
 
 
 def _read_cmap(part: Part) -> Iterator[PartData]:
+    """Reads the output of `corosync-cmapctl`, or of `corosync-objctl` in corosync 1."""
     yield from read_tool_errors(part)
     lines = [" ".join(line.split()) for line in part.text.splitlines()]
     lines = [re.sub(f"^{_UNTYPED_KEY} ?", r"\1 (str) = ", line) for line in lines]
@@ -92,7 +89,7 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
         addresses = (RingAddress(*pair) for member in members for pair in member.addresses.items())
         if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
             yield PartData(facts={RingAddresses: RingAddresses(loopbacks)})
-    # `rings` says for each ring of corosync 2 whether it is faulty. Its address is not known here.
+    # The addresses of the rings of corosync 2 are not known here.
     elif running.rings:
         rings = (RingAddress(ring, "", faulty) for ring, faulty in running.rings.items())
         yield PartData(facts={RingAddresses: RingAddresses(tuple(rings))})
@@ -123,8 +120,6 @@ CMAP_READERS = (
     ),
 )
 
-
-# The links of corosync: `corosync-cfgtool -s` and `-n`.
 
 _LOCAL_NODE_ID = re.compile(r"Local node ID (\d{1,10})")
 _LINK = re.compile(r"LINK ID (\d{1,3})\b")
@@ -198,8 +193,6 @@ LINK_READERS = (
 )
 
 
-# The state of quorum, as corosync-quorumtool, pcs and pvecm print it, and of the quorum device.
-
 _MEMBER_ROW = r"(?:0x[0-9a-f]{8}|\d{1,10})\s{1,40}\d{1,5}\s{1,40}(?:[AVMNWR,]{2,9}\s{1,40})?"
 _QUORUM_FIRST_LINE = (
     r"\s{0,40}(?:(?:Quorum|Votequorum|Membership) information\s*$|Quorum provider:"
@@ -214,6 +207,7 @@ _LOCAL_MEMBER = re.compile(rf"(?m)^ ?{_MEMBER_ROW}(\S+) \(local\)")
 
 
 def _read_quorumtool(part: Part) -> Iterator[PartData]:
+    """Reads the state of quorum, as corosync-quorumtool, pcs and pvecm print it."""
     yield from read_tool_errors(part)
     text = _normalize(part.text)
     # The outputs of several nodes may follow each other.

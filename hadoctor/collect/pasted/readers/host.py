@@ -1,4 +1,4 @@
-"""Reads the pasted output of the tools for DRBD, SAP HANA and Proxmox VE, and of ip, sbd and systemctl."""
+"""Reads the pasted output of `systemctl status`."""
 
 from __future__ import annotations
 
@@ -23,8 +23,6 @@ from hadoctor.facts.node.membership import Quorate
 from hadoctor.facts.node.network import SomeInterfaces
 from hadoctor.facts.node.services import Daemons, Service
 from hadoctor.source import Source
-
-# The state of DRBD: `drbdadm status`, /proc/drbd and `drbd-overview`.
 
 _DRBD_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
 _LOCAL_AND_PEER = r"\s{1,40}(\w{1,20})/(\w{1,20})"
@@ -95,8 +93,6 @@ DRBD_READERS = (
 )
 
 
-# `SAPHanaSR-showAttr`: the node attributes of SAP HANA's agents, as a table.
-
 _HANA_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
 """The value of the `roles` attribute, such as `4:P:master1:master:worker:master`."""
 _HANA_ROW = r"\s{0,40}([\w.-]{1,64})\s{1,80}(?:PROMOTED|DEMOTED|UNDEFINED|WAITING\w{0,8})\b"
@@ -125,8 +121,6 @@ def _read_hana_attributes(part: Part) -> Iterator[PartData]:
     on_node = any(attribute.node and attribute.value == "SFAIL" for attribute in found)
     attributes = tuple(dict.fromkeys(entry for entry in found if entry.node or not on_node))
     if attributes:
-        # `unshown` names the parts of the cluster's state that this table does not show, so that they are
-        # unknown.
         unshown = ("configuration", "dc", "nodes", "resources")
         yield PartData(
             facts={ClusterState: ClusterState("", attributes=attributes, unshown=unshown)}
@@ -145,8 +139,6 @@ HANA_READERS = (
     ),
 )
 
-
-# Interfaces and their addresses: `ip addr`.
 
 _IP_COMMAND = r"(?:\S{0,40}/)?ip (?:-\w+ ){0,4}a(?:d|dd|ddr|ddress)?\b"
 _UNFILTERED_IP_COMMAND = re.compile(
@@ -188,9 +180,6 @@ IP_READERS = (
 )
 
 
-# The HA manager of Proxmox VE: `ha-manager status`.
-
-
 def _read_ha_manager(part: Part) -> Iterator[PartData]:
     yield from read_tool_errors(part)
     if any(status := read_ha_status(part.text)):
@@ -210,8 +199,6 @@ PROXMOX_READERS = (
     ),
 )
 
-
-# The SBD disks: `sbd dump` and `sbd list`.
 
 _NODE = r"\s{1,40}[\w.-]{1,63}"
 _SLOT = rf"\d{{1,3}}{_NODE}\s{{1,40}}(?:clear|reset|off|exit|test|crashdump)(?:{_NODE})?\s*$"
@@ -236,7 +223,6 @@ def _read_sbd_dump(part: Part) -> Iterator[PartData]:
         if all(disk.times.values()):
             disks[path] = disk
     for path in re.findall(r"(?m)^==Header on disk (\S+) NOT dumped", text):
-        # `BLANK` and `UNREADABLE` are the texts that say what is wrong with the disk.
         disks[path] = SbdDisk(path, BLANK, blank=True)
     for path in re.findall(r"(?m)^== disk (\S+) unreadable", text):
         disks[path] = SbdDisk(path, UNREADABLE)
@@ -270,8 +256,6 @@ SBD_READERS = (
     ),
 )
 
-
-# The state of units: `systemctl status`.
 
 _UNIT_HEADING = r"[ \t]{0,40}(?:[^\w\s]{1,3} |x )?([\w@:.-]{1,200})\.service(?: - .*| *$)"
 _JOURNAL_LINE = (
@@ -317,8 +301,7 @@ def _parse_service(name: str, text: str, logged: list[str]) -> Service:
         unmet_condition=re.search(_UNMET_CONDITION, text) is not None,
         unmet_setting=unmet[1] if (unmet := UNMET_SETTING.search(text)) else "",
         signal=killed[1] if unit.result and (killed := re.search(_KILLED, text)) else "",
-        # `gave_up` means that Pacemaker has exited with 100 after a fatal error, which systemd takes for a
-        # success.
+        # Pacemaker exits with 100 after a fatal error, which systemd takes for a success.
         last_lines=lines_to_quote(service_lines) if unit.result or unit.gave_up else (),
     )
 

@@ -1,11 +1,7 @@
 """Reads pasted log lines: syslog, the formats of journalctl, pacemaker.log, corosync.log and dmesg.
 
 A line may lack its time or host. Each line is assigned to a host, and rewritten in a form that
-`facts/logs/records.py` reads.
-
-A "clue" is a search text that selects log lines; `clues()` maps each to the number of lines to read before
-a match. A "complaint" is a message about a problem. A record is `is_from_shared_log` if it is in the form
-of syslog or the journal, to which all programs write."""
+`facts/logs/records.py` reads."""
 
 from __future__ import annotations
 
@@ -59,11 +55,11 @@ from hadoctor.host_name import short_name
 
 ORIGIN = "the pasted log"
 MAX_EXPLAINED_FAILURES = 20
-_PROGRAMS = (
+CLUSTER_PROGRAMS = (
     "corosync|pacemaker|crmd|pengine|stonith|lrmd|cib|attrd|sbd|pmxcfs|pve-ha-|watchdog-mux|fence_"
     "|dlm_controld|kernel"
 )
-_AGENT = r"[\w.-]{1,40}\([\w.:-]{1,200}\)"
+AGENT_LOG_TAG = r"[\w.-]{1,40}\([\w.:-]{1,200}\)"
 _CLOCK = r"\d\d:\d\d:\d\d"
 _TIME = (
     rf"(?:[A-Z][a-z]{{2}} )?(?P<day>2\d{{3}}[-/]\d\d[-/]\d\d)[T _](?P<clock>{_CLOCK})[.,\d]{{0,10}}"
@@ -80,20 +76,20 @@ _LINE = re.compile(
     r"(?:[\w./-]{1,80}(?:log|messages)[\w.-]{0,20}:)?(?:\d{1,8}(?::|\s{1,8}))?"
     rf"(?:{_TIME})\s+(?P<rest>)"
     # Corosync's own log, and Pacemaker's up to 1.1, have the process ID before the host.
-    rf"(?:(?:{_PID} )?(?!(?:corosync|kernel)\s){_HOST}\s+(?=(?:{_PROGRAMS})|[^\s:]{{1,250}}: ))?"
+    rf"(?:(?:{_PID} )?(?!(?:corosync|kernel)\s){_HOST}\s+(?=(?:{CLUSTER_PROGRAMS})|[^\s:]{{1,250}}: ))?"
 )
 _UNTIMED_LINE = re.compile(
-    rf"(?:{_PID} )?{_HOST} +(?=(?:{_PROGRAMS})[\w-]{{0,20}}(?::| +\w+ +\[)|[^\s:]{{1,250}}{_PID}: )"
+    rf"(?:{_PID} )?{_HOST} +(?=(?:{CLUSTER_PROGRAMS})[\w-]{{0,20}}(?::| +\w+ +\[)|[^\s:]{{1,250}}{_PID}: )"
 )
 _CUSTOM_PREFIX = re.compile(
     rf"(?=.{{0,60}}{_CLOCK}).{{1,160}}?[\s,|]"
-    rf"(?=(?:(?:{_PROGRAMS})[\w-]{{0,20}}|{_AGENT}){_PID}:)"
+    rf"(?=(?:(?:{CLUSTER_PROGRAMS})[\w-]{{0,20}}|{AGENT_LOG_TAG}){_PID}:)"
 )
 """The prefix that a custom syslog template puts before the program. Its fields may be anything."""
 _BARE_MESSAGE = (
     r"(?:\w{3,7} +)?\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) {0,4}\] "
-    rf"|(?:(?:{_PROGRAMS})[\w-]{{0,20}} {{0,12}}(?:{_PID})?|(?:systemd|{_AGENT}){_PID}):\s"
-    rf"|(?:{_PROGRAMS})[\w-]{{0,20}} {{1,20}}(?:{_PID} \(|\[[A-Z])|{_AGENT}:\s"
+    rf"|(?:(?:{CLUSTER_PROGRAMS})[\w-]{{0,20}} {{0,12}}(?:{_PID})?|(?:systemd|{AGENT_LOG_TAG}){_PID}):\s"
+    rf"|(?:{CLUSTER_PROGRAMS})[\w-]{{0,20}} {{1,20}}(?:{_PID} \(|\[[A-Z])|{AGENT_LOG_TAG}:\s"
     r"|(?:\(\w{1,60}(?:@[\w.:]{1,60})?\)\s{1,20})?(?:emerg|crit|error|warning|notice): "
     r"|\[(?:main|dcdb|confdb|database|quorum|status)\] (?:crit|notice): "
     r"|ocf-exit-reason:|(?:corosync|pacemaker|sbd)\.service: "
@@ -116,10 +112,10 @@ _FORMS = (
 )
 _FIRST_LINE = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
 _RELEVANT_PROGRAM = re.compile(
-    rf"/?(?:{_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{_AGENT}: "
+    rf"/?(?:{CLUSTER_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{AGENT_LOG_TAG}: "
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
     r"|\S+: (?:Failure|State change failed): \("
-    rf"|\S+: (?:(?:{_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
+    rf"|\S+: (?:(?:{CLUSTER_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
 )
 """The start of a line from a program that matters to the cluster. Other programs use some of the same
 words."""
@@ -319,7 +315,9 @@ def _normalize_timestamp(match: re.Match[str]) -> str:
 
 def _from_json(line: str) -> str:
     """Converts a line of the journal's JSON format to a text line. Returns other lines unchanged."""
-    for record in read_json_log(line) if line.startswith("{") else ():
+    if not line.startswith("{"):
+        return line
+    for record in read_json_log(line):
         host = re.search(r'"_HOSTNAME" ?: ?"([\w.-]{1,253})"', line)
         return f"{record.time:.6f} {host[1] if host else ''} {record.line}"
     return line
@@ -331,8 +329,6 @@ LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS
 STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
 """The reader for the lines that the others leave over."""
 
-
-# A large log is reduced to the lines that matter before anything else reads it.
 
 LARGE_LOG_BYTES = 2 * 1024 * 1024
 _UNTIMED = re.compile(rb"\n(?!2\d{3}-\d\d-\d\d[T ]\d|[A-Z][a-z]{2} [ \d]\d \d\d:)([^\n]*)")
@@ -359,16 +355,14 @@ def condense_log(data: bytes) -> tuple[bytes, bool]:
     # matched a search key, and SKIPPED marks the edge of a part that the scanner had to drop.
     kept = re.findall(r"(?m)^\d+(.)(.*\n)", scanner.scans()[0].text.decode())
     lines = "".join(line for mark, line in kept if mark == CLUE_MARK).encode()
-    # `Alteration.CUT` means that long lines had been truncated, as by a pager.
     lost = Alteration.CUT in alterations or any(mark == SKIPPED for mark, _ in kept)
     return b"".join((text[:begin], lines, b"\n", untimed)), lost
 
 
-# The error messages of pcs, crm, cibadmin, drbdadm and pvecm, which are read like log lines. More specific
-# readers know some of them, and come earlier in `READERS`.
-
-_ERROR = (
+_TOOL_ERROR = (
     r"(?:Error|(?:TASK )?ERROR): \S|Call cib_\w{1,20} failed|command '[^']{1,300}' failed: "
     r"|[\w.-]{1,200}: (?:Failure|State change failed): \(-?\d"
 )
-TOOL_ERROR_READERS = (Reader("error messages", _ERROR, r"(?!)", read_log_lines),)
+TOOL_ERROR_READERS = (Reader("error messages", _TOOL_ERROR, r"(?!)", read_log_lines),)
+"""The error messages of pcs, crm, cibadmin, drbdadm and pvecm are read like log lines. More specific readers
+know some of them, and come earlier in `READERS`."""

@@ -1,4 +1,4 @@
-"""Reads Pacemaker's pasted status, and finds pasted configurations."""
+"""Reads Pacemaker's pasted status: `pcs status`, `crm status` and `crm_mon`, as text and XML."""
 
 from __future__ import annotations
 
@@ -19,8 +19,6 @@ from hadoctor.facts.node.cluster import ClusterState, NoCluster
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.source import Source
-
-# Pacemaker's status: `pcs status`, `crm status` and `crm_mon`, as text and XML.
 
 _STATUS_COMMANDS = (
     r"(?:[^\s<]*/)?(?:crm_mon\b|crm (?:status|resource (?:status|show|list)$)|pcs (?:cluster status"
@@ -70,8 +68,6 @@ def _read_xml_status(text: str) -> Iterator[PartData]:
     rest = data[last_read:].decode("utf-8", "replace").splitlines()
     quoted = tuple(shorten_and_mask(line.strip()) for line in rest if re.search(_XML_TROUBLE, line))
     if state := read_cluster(root):
-        # `unshown` names what a pasted status does not show. `quoted` has the lines about failures that could
-        # not be parsed, and that are shown to the user as they are.
         yield _status_data(
             state._replace(unshown=("configuration",), quoted=quoted), read_history(root)
         )
@@ -91,9 +87,6 @@ def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
     return PartData(facts=facts)
 
 
-# A `Reader` has a name, patterns for the first and for the later lines of its part of the pasted text, the
-# function that reads the part, and optionally a pattern for the commands that print it and the notation of a
-# configuration.
 STATUS_READERS = (
     Reader(
         "Pacemaker's status",
@@ -104,9 +97,6 @@ STATUS_READERS = (
     ),
     Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read_status),
 )
-
-
-# A CIB, which may have the status of its cluster: `cibadmin --query`, or an input of the scheduler.
 
 
 def _read_cib(part: Part) -> Iterator[PartData]:
@@ -129,9 +119,6 @@ CIB_READERS = (
     ),
 )
 
-
-# Configurations. These readers only find them; `collect/pasted/excerpts.py` passes each to the parser for
-# its notation. The pattern `(?!)` matches nothing, so such a part has no further lines.
 
 SECTIONS = "totem|nodelist|quorum|logging|system|resources|nozzle|qb|uidgid|service|amf|aisexec"
 STATEMENTS = (
