@@ -223,7 +223,6 @@ def _generate(
     if options.diff is not None:
         _print_differences(generated.files, options.diff)
     files = {**generated.files, DESCRIPTION_FILE: description_text.text.encode()}
-    # These are the findings that the description or --allow has accepted.
     for reported in generated.accepted_findings:
         print_text(f"chosen: {reported.code} {reported.finding.message}")
     _write_or_list(

@@ -131,8 +131,8 @@ def run_history(
         read_paths,
         inputs,
     )
-    # `leads` are the log lines that show trouble although no incident was found. They are not enough for the
-    # exit code FINDINGS if a log has lost text, as they may then be mere pieces of lines.
+    # Suspicious lines are not enough for the exit code FINDINGS if a log has lost text, as they may then be
+    # mere pieces of lines.
     if count or (history_report.history.leads and not logs.has_lost_text):
         sys.exit(Exit.FINDINGS)
     sys.exit(Exit.INPUT if logs.incomplete else Exit.CLEAN)

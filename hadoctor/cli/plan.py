@@ -462,7 +462,6 @@ class Predictor:
             cluster.collected_at,
             cluster.live,
             cluster.route,
-            # These are the reasons why replicas must not be promoted, by resource and node.
             replications.objections() if isinstance(replications, Replications) else {},
         )
         try:

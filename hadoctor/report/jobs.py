@@ -233,7 +233,6 @@ def _colored_changes(transfer: Transfer) -> Lines:
 def changes(transfer: Transfer) -> list[str]:
     """Returns what a transfer changes: a diff, or only the sizes if the new content is not known, as for a
     key."""
-    # The order is the instruction that the receiving node gets: which file to install, and from where.
     order = transfer.order
     old = printable(f"{transfer.node}:{order.path}")
     new = printable(f"{order.origin.node}:{order.origin.path}")

@@ -345,7 +345,6 @@ def finding_objects(
     by_finding = {id(cause.finding): cause for cause in causes}
     for reported in findings:
         fields, cause = finding_object(reported), by_finding.get(id(reported))
-        # Leads are hints at what is behind a cause, such as a recent change.
         if cause and cause.leads:
             fields["leads"] = [hint_object(hint) for hint in cause.leads]
         if cause and cause.incident:

@@ -57,7 +57,7 @@ def start_time_service(
         if first.unit and first.enabled is False:
             unit = _real_unit_name(first, states(context.world, first.unit))
             yield context.repair(f"start {unit} at boot", enable(unit))
-    elif usable and usable[0].refuses:  # why the daemon rejects its configuration
+    elif usable and usable[0].refuses:
         unit = usable[0].unit
         yield context.procedure(
             f"start {unit} to synchronize the clock",

@@ -278,7 +278,7 @@ def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync
     """Makes firewalld's current settings for the cluster permanent, and nothing else."""
     for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
-        if cures and setting.now:  # it is in the running firewall only
+        if cures and setting.now:
             scope = f"--zone={setting.zone}"
             do, undo, query = (
                 ("firewall-cmd", "--permanent", scope, setting.option(verb))
@@ -645,7 +645,7 @@ _LIST_COMMANDS = {
 def review_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
     for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
-        if cures and not setting.now:  # it is in the permanent settings only
+        if cures and not setting.now:
             where = sh("firewall-cmd --zone={}", setting.zone)
             yield context.procedure(
                 f"apply or remove firewalld's permanent {setting.what}",

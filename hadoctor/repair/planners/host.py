@@ -124,7 +124,7 @@ _FREE_LOGS_LINES = (
 def free_disk_space(context: Context, storage: Storage) -> Repairs:
     """Asks for free, writable disk space. A program must not decide what to delete."""
     planned: set[str] = set()
-    for space in storage.rooms:  # the capacity of each file system
+    for space in storage.rooms:
         mount = space.mount or space.path
         cures = tuple(hit for hit in context.about(file(mount)) if hit.code in ("SYS010", "SYS011"))
         if cures and mount not in planned:

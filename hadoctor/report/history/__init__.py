@@ -77,7 +77,6 @@ def document(report: HistoryReport) -> dict[str, Any]:
             ],
         },
         "incidents": incident_objects(history),
-        # `history.leads` are the log lines that look like trouble, if no incident was recognised.
         "leads": [
             {"time": _iso_time(time, history), "node": node, "text": text}
             for time, node, text in history.leads
@@ -161,8 +160,6 @@ MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 
 def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     history, incidents = report.history, report.history.incidents
-    # `history.leads` are the log lines that look like trouble, if no incident was recognised. `report.gaps`
-    # describes the logs that could not be read. The style `path` is bold.
     style = "path" if incidents else "warning" if report.gaps or history.leads else "good"
     yield [
         HANG,

@@ -164,7 +164,6 @@ def incident_count(history: History) -> str:
     count = len(history.incidents)
     if count:
         return plural(count, "incident")
-    # `history.leads` are the log lines that look like trouble, if no incident was recognised.
     if history.leads:
         return "signs of trouble that hadoctor cannot explain"
     return "no incident" if history.complete else "cannot tell whether there was an incident"

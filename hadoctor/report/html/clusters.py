@@ -57,7 +57,6 @@ class DrawnCluster(NamedTuple):
         if state is None or self.has_problem:
             return bool(self.observed_nodes)
         all_nodes_ready = all(node.is_steady_member and not node.standby for node in state.nodes)
-        # `unfit` has the failed first probes, which keep a resource off a node.
         return not (all_nodes_ready and state.quorate) or bool(
             state.failures or state.fail_counts or state.unfit
         )
@@ -239,9 +238,8 @@ def _cells_after_loss(
 
 
 def _current_cells(state: ClusterState) -> dict[str, Cells]:
-    # A resource in a bundle runs on a guest node, which is named like the bundle's connection resource.
-    # `hosts` gives the cluster node of that connection, in whose column the resource is drawn.
-    # `around` is the kind of container that the resource is in: group, clone or bundle.
+    # A resource in a bundle runs on a guest node, which is named like the bundle's connection resource. It
+    # is drawn in the column of the cluster node that has this connection.
     hosts = {
         resource.id: resource.nodes[0]
         for resource in state.resources

@@ -200,8 +200,6 @@ def document(report: HistoryReport) -> str:
     )
     is_single = len(incidents) == 1
     headline = words.headline(incidents[0], history) if is_single else overview_text
-    # `history.leads` are the log lines that look like trouble, if no incident was recognised. `report.gaps`
-    # describes the logs that could not be read.
     tone = "" if incidents else "warning" if report.gaps or history.leads else "good"
     about = (
         overview_text if is_single else "",
