@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
-    from hadoctor.collect.inputs.folders import Unread
     from hadoctor.engine import Report
-    from hadoctor.facts.subject import Subject
 
 __version__ = "0.3.0"
 
@@ -32,12 +30,10 @@ def check(
     corosync; the releases installed on this machine are not looked up. Raises KeyError for an
     unknown release, ValueError for invalid settings.
     """
-    from hadoctor.collect.inputs.files import subjects, subjects_in_text
-    from hadoctor.collect.inputs.folders import SearchOptions
+    from hadoctor.diagnosis.check import OptionalSteps, check_inputs
     from hadoctor.engine.config import parse_config
+    from hadoctor.engine.inputs import read_paths
     from hadoctor.engine.registry import select_rules
-    from hadoctor.engine.run import run, with_uncounted
-    from hadoctor.facts.subject import split_uncounted
 
     config = parse_config("settings", settings or {})
     targets = config.targets
@@ -45,45 +41,24 @@ def check(
     for program, release in releases.items():
         if release:
             targets = targets.with_(program, release)
-    # `subjects` appends the files that it does not read to this list.
-    unread: list[Unread] = []
+    steps = OptionalSteps()
+    if config.baseline:
+        from hadoctor.engine.baseline_file import BaselineFile
+
+        steps = OptionalSteps(baseline=BaselineFile(config.baseline))
     paths = [paths] if isinstance(paths, str) else list(paths)
-    subject_groups = [
-        subjects(
-            paths,
-            targets,
-            unread,
-            SearchOptions(counted_kinds=config.counted, named_paths=paths),
-        )
-    ]
-    if text is not None:
-        data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
-        subject_groups.append(subjects_in_text(name, data, targets))
     with ExitStack() as site:
         site_rules = []
         if config.rules:
             from hadoctor.engine.site_rules import rule_folders_loaded
 
             site_rules = site.enter_context(rule_folders_loaded(config.rules))
-        run_arguments = (
-            select_rules(config.select, config.ignore, site_rules),
-            targets,
-            config.settings(fixes=True),
-        )
-        # Findings in some kinds of files in a folder do not affect the exit code. Such "uncounted" subjects
-        # are set aside, checked in a second run, and added to the report separately.
-        uncounted: list[Subject] = []
-        report = run(
-            split_uncounted((subject for group in subject_groups for subject in group), uncounted),
-            *run_arguments,
-        )
-        report = with_uncounted(report, uncounted, *run_arguments)._replace(unread=tuple(unread))
-    if config.baseline:
-        from hadoctor.engine.baseline import load, without_known
-
-        checked = paths if text is None else [*paths, name]
-        report = without_known(report, load(config.baseline), config.baseline, checked)
-    return report
+        rules = select_rules(config.select, config.ignore, site_rules)
+        inputs = read_paths(paths, targets, config.counted_kinds)
+        if text is not None:
+            inputs = inputs.with_text(name, _as_bytes(text), targets)
+        report = check_inputs(inputs, rules, targets, config.settings(with_fix_limits=True), steps)
+    return _without_internals(report)
 
 
 def check_text(text: str | bytes, path: str | None = None) -> Report:
@@ -92,7 +67,18 @@ def check_text(text: str | bytes, path: str | None = None) -> Report:
 
     Only built-in rules run, and no baseline applies. Raises ValueError for invalid settings.
     """
+    from hadoctor.diagnosis.check import check_inputs
     from hadoctor.engine import buffer
 
-    data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
-    return buffer.check(path or "<text>", data, buffer.setup_for(path))
+    setup = buffer.setup_for(path)
+    inputs = buffer.read(path or "<text>", _as_bytes(text), setup)
+    return _without_internals(check_inputs(inputs, setup.rules, setup.targets, setup.settings))
+
+
+def _without_internals(report: Report) -> Report:
+    """Returns the report without the facts of the inputs. They are large, and not part of this interface."""
+    return report._replace(subjects=())
+
+
+def _as_bytes(text: str | bytes) -> bytes:
+    return text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text

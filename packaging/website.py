@@ -15,7 +15,7 @@ from markdown_it import MarkdownIt
 
 from hadoctor import __version__
 from hadoctor.engine import registry
-from hadoctor.engine.registry import parse_page
+from hadoctor.engine.rule_page import parse_page
 from hadoctor.model.options import OPTIONS as COROSYNC
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER
 from hadoctor.report import explain
@@ -74,7 +74,7 @@ def _rules() -> Iterator[Page]:
 
 def _rule(family: str, code: str, text: str, badge: str, end: str) -> Page:
     page = parse_page(text)
-    lead, _, more = page.lead.partition("\n\n")
+    lead, _, more = page.introduction.partition("\n\n")
     summary = f"{badge} {MARKDOWN.renderInline(lead)}"
     sections = "".join(
         f'<section id="{escape(name.lower().replace(" ", "-"))}"><h2>{escape(name)}</h2>'

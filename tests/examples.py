@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from hadoctor.engine import Report
-from hadoctor.engine.examples import Example, run_example, saved_node_subjects
+from hadoctor.engine.examples import Example
+from hadoctor.engine.examples.run import run_example, saved_node_subjects
 from hadoctor.engine.registry import select_rules, selection_of
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Targets

@@ -9,7 +9,8 @@ The commands share:
 * `options`, `targets`, `completion`, `help` and `help_guides` for the command line;
 * `collector`, `all_nodes`, `cluster_input` and `log_input` for their input;
 * `output`, `overwrite_guard`, `browser`, `pipes`, `progress`, `prompts` and `dialogue` for their output;
-* `exit` and `plugin` for their end."""
+* `settings` and `report_options` for their report;
+* `exit`, `exit_code` and `plugin` for their end."""
 
 from __future__ import annotations
 
@@ -107,7 +108,7 @@ def _run_guarded(arguments: list[str]) -> None:
             _report_and_exit(f"the output cannot be written: {error.strerror}", Exit.USAGE)
         if is_out_of_memory(error):
             _report_and_exit("not enough memory for this input", Exit.INPUT)
-        from hadoctor.engine.judge import describe_exception
+        from hadoctor.engine.apply_rule import describe_exception
 
         fault = "this is a fault of hadoctor; please report it"
         _report_and_exit(f"internal error: {describe_exception(error)}\n{fault}", Exit.INTERNAL)

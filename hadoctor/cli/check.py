@@ -1,25 +1,20 @@
-"""`hadoctor check`: checks configuration files and applies fixes. Other commands also use its functions
-that load the settings, validate the options and choose the exit code."""
+"""`hadoctor check`: checks configuration files and applies fixes."""
 
 from __future__ import annotations
 
 import gc
-import json
 import os
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
-from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, NoReturn
+from typing import TYPE_CHECKING, Annotated, NoReturn
 
 import typer
 
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import (
-    COLOR_CHOICES,
     DEFAULT_OPTIONS,
     DEFAULT_PATHS,
-    FAIL_ON_CHOICES,
     Color,
     ConfigFile,
     FailOn,
@@ -42,32 +37,22 @@ from hadoctor.cli.output import (
     ignore_broken_pipes,
     print_side_notes,
     streaming_writer,
-    watch_destination,
     write_outputs,
     write_report,
 )
-from hadoctor.collect.inputs.folders import Unread
-from hadoctor.engine import Report
-from hadoctor.engine.baseline import (
-    BaselineError,
-    DamagedError,
-    dump,
-    entries_of,
-    load,
-    without_known,
-)
+from hadoctor.cli.report_options import parse_outputs
+from hadoctor.cli.settings import describe_origin, load_config_and_rules
+from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
+from hadoctor.engine.baseline import BaselineError
+from hadoctor.engine.baseline_file import BaselineFile
 from hadoctor.engine.config import Config
-from hadoctor.engine.registry import RuleSelection
-from hadoctor.facts.subject import SCOPES, Input, Subject
-from hadoctor.report.terminal import print_text
+from hadoctor.engine.inputs import Inputs, read_arguments
+from hadoctor.facts.subject import Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
-from hadoctor.util.compat import read_text
 
 if TYPE_CHECKING:
-    from hadoctor.cli.apply_fixes import Fixer
-    from hadoctor.facts.node.cluster import Failure
-    from hadoctor.finding import Reported
+    from hadoctor.engine.fix_files import Fixer
 
 VERDICT_FORMATS = ("human", "html", "json", "json-lines")
 """The formats that can show the result of `--verdict`."""
@@ -210,9 +195,6 @@ def check(
 
 def run_check(options: Options) -> NoReturn:
     """Checks, prints, and ends the program with the exit code."""
-    from hadoctor.engine.run import run
-    from hadoctor.facts.subject import record_subjects, split_uncounted
-
     if options.pre_commit and options.paths is DEFAULT_PATHS:
         options = options._replace(paths=(".",))
     try:
@@ -236,64 +218,37 @@ def run_check(options: Options) -> NoReturn:
     gc.freeze()
     gc.set_threshold(1_000_000, 20, 20)
     gc.enable()
-    unread: list[Unread] = []
     if options.show_files:
-        show_files(config, _read_subjects(options, config, targets, unread, None), unread)
-    settings = config.settings(fixes=True)
-    fixer = None
+        _show_files(_read_inputs(options, config, targets), config)
+
+    settings = config.settings(with_fix_limits=True)
+    steps = OptionalSteps(
+        count_all_errors=options.pre_commit,
+        simulate_node_losses=options.verdict,
+        baseline=baseline,
+        find_causes=True,
+    )
+    fixing = None
     if options.fix or options.diff:
-        from hadoctor.cli.apply_fixes import Fixer, FixOptions
+        from hadoctor.cli.apply_fixes import FixDialogue
 
-        fix_options = FixOptions(options.unsafe_fixes, options.diff, options.ask)
-        fixer = Fixer(rules, targets, settings, fix_options)
-    subjects = _read_subjects(options, config, targets, unread, fixer)
-    checked: list[Subject] = []
-    # Findings in some kinds of files in a folder, such as documents, do not affect the exit code (see
-    # --count). These inputs are set aside in `uncounted`, and checked in a second run.
-    uncounted: list[Subject] = []
-    subjects = record_subjects(split_uncounted(subjects, uncounted), checked)
-    # `streamed` prints each finding as soon as it is final. That is not done with a baseline, which needs all
-    # findings to recognize renamed files, with a fixer, which may print the fixed text, or in an upgrade
-    # check or a hook, which add findings afterwards.
-    at_end = baseline or fixer or targets.distribution or options.pre_commit
-    streamed = None if at_end else streaming_writer(options)
-    with fixer.handling_stops() if fixer else nullcontext(), _progress("checking", options):
-        report = run(
-            subjects,
-            rules,
-            targets,
-            settings,
-            on_final_findings=streamed.write_findings if streamed else None,
-        )
-        if uncounted:
-            from hadoctor.engine.run import with_uncounted
+        fixing = FixDialogue(rules, targets, settings, options)
+    fixer = fixing.fixer if fixing else None
+    # With fixes, standard output may be needed for the fixed text.
+    streamed = streaming_writer(options) if can_stream(targets, steps) and not fixing else None
+    listener = streamed.write_findings if streamed else None
+    try:
+        with fixing.handling_stops() if fixing else nullcontext(), _progress(options):
+            inputs = _read_inputs(options, config, targets, fixer)
+            report = check_inputs(inputs, rules, targets, settings, steps, listener)
+    except BaselineError as error:
+        fail(str(error), Exit.USAGE)
 
-            report = with_uncounted(report, uncounted, rules, targets, settings)
-    if options.pre_commit:
-        report = _with_all_errors_counted(report)
-    searched = any(map(os.path.isdir, options.paths))
-    report = report._replace(unread=tuple(unread), subjects=tuple(checked), searched=searched)
-    if any(subject.input.kind == "cib" for subject in checked):
-        report = report._replace(failed_actions=tuple(failed_actions(checked)))
-    if options.verdict:
-        from hadoctor.scheduler.verdict.survive import verdicts
-
-        with _progress("simulating the loss of each node", options):
-            report = report._replace(verdicts=verdicts(checked))
-    if baseline:
-        report = baseline.apply(report, options.names)
-    if any(subject.saved_facts_path for subject in checked):
-        from hadoctor.diagnosis.run import with_causes
-
-        report = with_causes(report)
-    if targets.distribution:
-        from hadoctor.engine.upgrade import with_upgrade
-
-        report = with_upgrade(report, targets, rules, settings)
-    # Standard output is for the fixed text, if there is one.
-    stream = sys.stderr if fixer is not None and fixer.print_text() else sys.stdout
-    if fixer is not None:
-        fixer.say_what_was_fixed()
+    if baseline and baseline.rewrite:
+        _say_what_was_recorded(baseline)
+    stream = sys.stderr if fixing and fixing.print_stdin_text() else sys.stdout
+    if fixing:
+        fixing.say_what_was_fixed()
     if streamed:
         streamed.finish(report)
     else:
@@ -303,37 +258,21 @@ def run_check(options: Options) -> NoReturn:
     sys.exit(exit_code(report, options, fixer))
 
 
-def _with_all_errors_counted(report: Report) -> Report:
-    """Returns the report of a hook, in which errors count in every file. The other findings of uncounted
-    files stay apart. These include the errors that are not certain, as a search lowers them to warnings."""
-    from hadoctor.finding import Severity
-
-    def is_certain(found: Reported) -> bool:
-        # A template may have the name of the file that it becomes. Its tags are then reported as not filled
-        # in, although a tool probably fills them in.
-        source, start, _ = found.finding.at
-        is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
-        return found.severity is Severity.ERROR and not is_tag
-
-    if (aside := report.uncounted) is None:
-        return report
-    errors = tuple(filter(is_certain, aside.findings))
-    others = tuple(found for found in aside.findings if not is_certain(found))
-    with_errors, with_others = (
-        {found.finding.at.source.name for found in findings} for findings in (errors, others)
-    )
-    stays_aside = with_others - with_errors
-    inputs = tuple(item for item in aside.inputs if item.path in with_others)
-    return report._replace(
-        findings=(*report.findings, *errors),
-        inputs=(*report.inputs, *(item for item in aside.inputs if item.path not in stays_aside)),
-        releases=tuple(dict.fromkeys((*report.releases, *aside.releases))),
-        targets=report.targets if report.inputs else aside.targets,
-        uncounted=aside._replace(findings=others, inputs=inputs) if others else None,
+def _read_inputs(
+    options: Options, config: Config, targets: Targets, fixer: Fixer | None = None
+) -> Inputs:
+    return read_arguments(
+        options.paths,
+        targets,
+        config.counted_kinds,
+        stdin_name=options.stdin_name,
+        is_pre_commit_hook=options.pre_commit,
+        fixer=fixer,
+        tell=say,
     )
 
 
-def _progress(activity: str, options: Options) -> AbstractContextManager[None]:
+def _progress(options: Options) -> AbstractContextManager[None]:
     """Shows progress, unless findings are printed as they are found or the user may be typing. The latter
     includes reading standard input, as the command before the pipe can ask for a password."""
     busy = options.ask or "-" in options.paths or options.format == "json-lines"
@@ -341,7 +280,9 @@ def _progress(activity: str, options: Options) -> AbstractContextManager[None]:
         return nullcontext()
     from hadoctor.cli.terminal import showing_progress
 
-    return showing_progress(activity)
+    if options.verdict:
+        return showing_progress("checking, and simulating the loss of each node")
+    return showing_progress("checking")
 
 
 def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
@@ -349,8 +290,20 @@ def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
     configured = "" if options.no_baseline else options.baseline or config.baseline
     if not (path := options.write_baseline or configured):
         return None
+    try:
+        return BaselineFile(path, rewrite=bool(options.write_baseline))
+    except BaselineError as error:
+        fail(str(error), Exit.USAGE)
 
-    return BaselineFile(path, rewrite=bool(options.write_baseline))
+
+def _say_what_was_recorded(baseline: BaselineFile) -> None:
+    findings = baseline.written_findings
+    if findings is None:
+        say(f"{baseline.path}: not written, as not everything could be checked")
+        return
+    blocking = sum(reported.finding.blocks is not None for reported in findings)
+    note = f" ({blocking} blocking)" if blocking else ""
+    say(f"{baseline.path}: recorded {plural(len(findings), 'finding')}{note}")
 
 
 def _refuse_overwriting(options: Options, destinations: list[Destination]) -> None:
@@ -389,357 +342,18 @@ def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
     )
 
 
-def load_config_and_rules(options: Options) -> tuple[Config, RuleSelection]:
-    """Returns the settings and the rules of a run. Ends the program if they are invalid."""
-    from hadoctor.engine.config import ConfigError
-    from hadoctor.engine.registry import UnknownCodeError, select_rules
-
-    try:
-        config = _load_config(options)
-        site_rules = []
-        if config.rules:
-            from hadoctor.engine.site_rules import load_site_rules
-
-            site_rules = load_site_rules(config)
-        # This call only validates the codes of --fixable and --unfixable: with a typo in one, a fix could be
-        # applied that the user has meant to exclude.
-        select_rules(config.fixable, config.unfixable, site_rules)
-        return config, select_rules(
-            options.select or config.select, options.ignore + config.ignore, site_rules
-        )
-    except (UnknownCodeError, ConfigError) as error:
-        fail(str(error), Exit.USAGE)
-
-
-def parse_outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination]:
-    """Validates the options for the report, and returns the destinations of --output. Ends the program if
-    an option is invalid. `formats` replaces the formats of `check`."""
-    from hadoctor.report import FORMATS
-
-    formats = formats or tuple(FORMATS)
-    destinations = []
-    for text in options.output:
-        name, _, file = text.partition("=")
-        if not file:
-            fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
-        destinations.append(watch_destination(name, file))
-    for name in [options.format, *(destination.format for destination in destinations)]:
-        if name not in formats:
-            fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
-    if options.fail_on not in FAIL_ON_CHOICES:
-        fail(f"--fail-on takes {', '.join(FAIL_ON_CHOICES)}, not {options.fail_on!r}", Exit.USAGE)
-    if options.color not in COLOR_CHOICES:
-        fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {options.color!r}", Exit.USAGE)
-    return destinations
-
-
-def _load_config(options: Options) -> Config:
-    """Returns the settings from the settings file, overridden by the command line."""
-    from hadoctor.engine.config import (
-        ABOVE_INPUT,
-        discover,
-        load,
-        parse_count,
-        parse_platform,
-        parse_profile,
-    )
-    from hadoctor.engine.registry import split_codes
-
-    config = Config()
-    if not options.no_config:
-        config = load(options.config) if options.config else discover(options.names)
-    for path, why in config.unused_files:
-        print_text(printable(f"hadoctor: {path} is not used: {why}"), sys.stderr)
-    for key in config.unknown:
-        note = f"{config.path}: unknown setting {key!r} is ignored; it may be for a newer hadoctor"
-        print_text(printable(f"hadoctor: {note}"), sys.stderr)
-    # `ABOVE_INPUT` means that the settings file was found in the folder of an input, or above it.
-    if config.path and config.origin == ABOVE_INPUT and options.paths != DEFAULT_PATHS:
-        # Settings that came with the input must not hide findings unnoticed.
-        print_text(printable(f"hadoctor: using the settings in {config.path}"), sys.stderr)
-    return config._replace(
-        platform=parse_platform("--platform", options.platform or config.platform),
-        profile=parse_profile("--profile", options.profile or config.profile),
-        counted=parse_count("--count", options.counted) or config.counted,
-        fixable=split_codes(options.fixable) or config.fixable,
-        unfixable=split_codes(options.unfixable) + config.unfixable,
-    )
-
-
-def _read_subjects(
-    options: Options, config: Config, targets: Targets, unread: list[Unread], fixer: Fixer | None
-) -> Iterator[Subject | Input]:
-    """Yields the subjects of all paths, after their fixes if there is a fixer. Files that are not read are
-    appended to `unread`."""
-    from hadoctor.collect.inputs.files import is_companion, subjects
-    from hadoctor.collect.inputs.folders import SearchOptions
-    from hadoctor.facts.subject import unique_files
-
-    seen: set[str] = set()
-    search = SearchOptions(
-        options.pre_commit, config.counted, () if options.pre_commit else options.paths
-    )
-    for number, path in enumerate(options.paths):
-        # A companion, such as the sbd or hosts file, is read together with its configuration.
-        if is_companion(path, options.paths):
-            continue
-        if path != "-":
-            inputs = unique_files(subjects([path], targets, unread, search), seen)
-            inputs = (_extract_configurations(subject, targets) for subject in inputs)
-            yield from fixer.fix_files(inputs) if fixer else inputs
-        # Standard input can be read only once, even if `-` is given twice.
-        elif path not in options.paths[:number]:
-            yield from _read_stdin_subjects(options.stdin_name, targets, fixer)
-
-
-def _read_stdin_subjects(
-    name: str, targets: Targets, fixer: Fixer | None
-) -> Iterator[Subject | Input]:
-    from hadoctor.collect.inputs.files import subjects_in_text
-    from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
-
-    data = read_stdin()
-    too_large = len(data) > SIZE_MAX
-    inputs = (
-        iter((Input(name, "unknown", too_many_bytes(data)),))
-        if too_large
-        else subjects_in_text(name, data, targets)
-    )
-    if not too_large:
-        inputs = (_extract_configurations(subject, targets, data) for subject in inputs)
-    yield from fixer.fix_stdin(inputs, data) if fixer else inputs
-
-
-def _extract_configurations(
-    subject: Subject | Input, targets: Targets, stdin: bytes | None = None
-) -> Subject | Input:
-    """Returns only the configurations in a subject that is pasted text, and any other subject unchanged."""
-    from hadoctor.collect.inputs.files import maybe_pasted
-
-    if text := maybe_pasted(subject, stdin):
-        from hadoctor.collect.pasted.excerpts import config_to_check
-
-        subject, note = config_to_check(
-            subject, text.data, text.name if stdin is None else "-", targets
-        )
-        if note:
-            say(note)
-    return subject
-
-
-def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
-    """Returns the exit code for a report. With `--format nagios`, that is the state of the plugin."""
-    from hadoctor.finding import Severity
-
-    report = report.with_changes()
-    if options.format == "nagios" and fixer is None and not options.exit_zero:
-        from hadoctor.report.monitoring import state
-
-        return state(report)
-    # `broken` lists the rules that have raised an exception.
-    if report.broken:
-        return Exit.INTERNAL
-    if fixer is not None and fixer.failed:
-        # Despite its name, this is the exit code of any fix or repair that has failed.
-        return Exit.UNDONE
-    if report.unreadable:
-        return Exit.INPUT
-    lowest_failing = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
-    # A rule with too many findings lists only some, and `cut_off` has their severity. A baseline or a
-    # suppression may hide the listed ones, but says nothing about the others, so the input does not count
-    # as clean.
-    cut_off = not options.exit_zero and any(
-        (entry.cut_off or 0) >= lowest_failing for entry in report.cut_off
-    )
-    code_without_findings = Exit.INPUT if cut_off else Exit.CLEAN
-    if fixer is not None and options.diff:
-        # An empty diff does not mean that a file is clean: some errors have no fix.
-        errors = (
-            reported
-            for reported in report.findings
-            if reported.severity is Severity.ERROR or reported.finding.blocks
-        )
-        has_errors = not options.exit_zero and any(errors)
-        return Exit.FINDINGS if fixer.changed or has_errors else code_without_findings
-    if not options.exit_zero and any(
-        reported.severity >= lowest_failing for reported in report.findings
-    ):
-        return Exit.FINDINGS
-    # The result is not clean if parts of a node's state could not be examined (`unseen`), or if an upgrade
-    # check lacks inputs. That does not apply if the user has asked only for selected rules.
-    undecided = report.upgrade and report.upgrade.missing
-    if (report.unseen or undecided) and not (options.select or options.exit_zero):
-        return Exit.INPUT
-    return code_without_findings
-
-
-# `--baseline` and `--write-baseline` of `hadoctor check`.
-
-
-class BaselineFile:
-    """The baseline of a run. It is read first, so that a wrong name ends the run before --fix has changed
-    anything."""
-
-    def __init__(self, path: str, *, rewrite: bool) -> None:
-        self.path = path
-        self.rewrite = rewrite
-        """Whether the run records its findings in the file (--write-baseline)."""
-        empty = not os.path.isfile(path) or os.path.getsize(path) == 0
-        try:
-            self.known = [] if rewrite and empty else load(path)
-        except BaselineError as error:
-            if not (rewrite and isinstance(error, DamagedError)):
-                fail(f"{error}; it was not overwritten" if rewrite else str(error), Exit.USAGE)
-            self.known = []
-
-    def apply(self, report: Report, paths: Iterable[str]) -> Report:
-        """Returns the report without the known findings. With --write-baseline, it records the findings
-        first."""
-        if self.rewrite and (report.unreadable or report.broken):
-            self._say("not written, as not everything could be checked")
-        elif self.rewrite:
-            self._write(report)
-        return without_known(report, self.known, self.path, paths)
-
-    def _write(self, report: Report) -> None:
-        from hadoctor.util.files import write_file
-
-        self.known = entries_of(report, self.path)
-        try:
-            write_file(self.path, dump(self.known))
-        except OSError as error:
-            fail(f"cannot write {self.path}: {error.strerror}", Exit.USAGE)
-        blocking = sum(reported.finding.blocks is not None for reported in report.findings)
-        note = f" ({blocking} blocking)" if blocking else ""
-        self._say(f"recorded {plural(len(self.known), 'finding')}{note}")
-
-    def _say(self, text: str) -> None:
-        print_text(f"hadoctor: {printable(self.path)}: {text}", sys.stderr)
-
-
-# The failed actions in the status of a CIB. `check` judges the configuration, and only mentions them.
-
-
-def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]:
-    """Yields each failed action with the path of its CIB. A CIB in the saved facts of a node is skipped, as
-    rules report its failures."""
-    for subject in subjects:
-        # This quick test saves parsing the CIB again: Pacemaker records each failure in an operation whose
-        # ID contains `_last_failure_`.
-        if (
-            not subject.saved_facts_path
-            and subject.source
-            and b"_last_failure_" in subject.source.data
-        ):
-            yield from (
-                (subject.input.path, failure)
-                for failure in _failures_in_cib(subject, subject.source.data)
-            )
-
-
-def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
-    """Returns the failed actions in the status section of a CIB; none if it cannot be parsed."""
-    from hadoctor.collect.bundle.status import CibStatus
-    from hadoctor.collect.probe.query import parse_xml_output
-    from hadoctor.model.pacemaker.pacemaker import Pacemaker
-    from hadoctor.source import TooLargeError
-
-    model = subject.facts.get(Pacemaker)
-    try:
-        # The model of the configuration leaves out the results of operations.
-        cib = parse_xml_output(subject.input.path, text.decode("utf-8", "replace"))
-    except TooLargeError:
-        return ()
-    if cib is None or not isinstance(model, Pacemaker):
-        return ()
-    # The argument is the time at which the CIB was collected, which is unknown for a file.
-    state = CibStatus(cib, model).cluster(0)
-    # `unfit` has the errors from the first probe on a node, such as a missing agent. They are harmless if
-    # the resource runs on another node.
-    running = {resource.id for resource in state.resources if resource.active}
-    return (
-        *state.failures,
-        *(failure for failure in state.unfit if failure.resource not in running),
-    )
-
-
-# `hadoctor show config` and `check --show-files`: what a run uses, and where it comes from.
-
-
-def schema_text() -> str:
-    """Returns the JSON schema of hadoctor.toml."""
-    return read_text(str(Path(__file__).parent.parent / "hadoctor.schema.json"))
-
-
-def config_lines(
-    config: Config, rules: RuleSelection, targets: Targets, overrides: Mapping[str, Any]
-) -> Iterator[str]:
-    """Yields all settings as lines of TOML. `overrides` has the values from the command line."""
-    yield f"# {_describe_origin(config)}"
-    for key, schema in json.loads(schema_text())["properties"].items():
-        value = config.raw_table.get(key, schema.get("default"))
-        origin = "settings file" if key in config.raw_table else "default"
-        # --ignore adds to the list in the settings file, while the other options replace their setting.
-        if overrides.get(key) and value and key == "ignore":
-            value, origin = [*value, *overrides[key]], "settings file and command line"
-        elif overrides.get(key):
-            value, origin = overrides[key], "command line"
-        if key == "target":
-            yield from _target_lines(targets, config.targets)
-        elif value is None:
-            yield f"# {key} is not set"
-        else:
-            yield f"{key} = {_format_toml(value)}  # {origin}"
-    # A scope is the kind of input that a rule checks, such as a corosync.conf or a node.
-    yield f"# {plural(sum(len(rules.names(scope)) for scope in SCOPES), 'rule')} selected"
-    yield from (f"# {code}: {site_rule.path}" for code, site_rule in rules.site.items())
-    yield from (f"# {unloaded.path}: {unloaded.error}" for unloaded in rules.unloaded)
-
-
-def _target_lines(targets: Targets, configured: Targets) -> Iterator[str]:
-    """Yields a line for the release of each program. `configured` has the releases from the settings
-    file."""
-    for program, target in targets._asdict().items():
-        line = f"target.{program} = {_format_toml(target.words)}"
-        # The origin is "chosen" if --target or the settings file has named the release.
-        if target.origin == "chosen":
-            same = target == getattr(configured, program)
-            yield f"{line}  # {'settings file' if same else 'command line'}"
-        else:
-            yield f"# {line}  # {target.origin}, unless the input names its release"
-
-
-def _format_toml(value: object) -> str:
-    if isinstance(value, dict) and value:
-        return (
-            "{ "
-            + ", ".join(
-                f"{_format_toml(key)} = {_format_toml(item)}" for key, item in value.items()
-            )
-            + " }"
-        )
-    return json.dumps(value, ensure_ascii=False)
-
-
-def _describe_origin(config: Config) -> str:
-    return f"settings: {config.path} ({config.origin})" if config.path else "no settings file"
-
-
-def show_files(
-    config: Config, subjects: Iterable[Subject | Input], unread: Sequence[Unread]
-) -> NoReturn:
+def _show_files(inputs: Inputs, config: Config) -> NoReturn:
     """Lists the files that would be checked, and exits. Only paths go to standard output, so that another
     program can read them."""
-    inputs = list(subjects)
     paths = (
         subject.saved_facts_path or subject.input.path
-        for subject in inputs
+        for subject in inputs.items
         if isinstance(subject, Subject)
     )
     for path in dict.fromkeys(paths):
         print(printable(path), flush=True)
-    failed = [(entry.path, entry.error) for entry in inputs if isinstance(entry, Input)]
-    for path, why in (*failed, *((skipped.path, skipped.why) for skipped in unread)):
+    failed = [(entry.path, entry.error) for entry in inputs.items if isinstance(entry, Input)]
+    for path, why in (*failed, *((skipped.path, skipped.why) for skipped in inputs.unread)):
         say(f"{path}: not read: {why}")
-    say(_describe_origin(config))
+    say(describe_origin(config))
     sys.exit(Exit.INPUT if failed else Exit.CLEAN)

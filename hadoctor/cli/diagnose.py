@@ -13,8 +13,8 @@ from typing import Annotated, NoReturn
 import typer
 
 from hadoctor import __version__
-from hadoctor.cli.check import exit_code, parse_outputs
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
@@ -38,6 +38,7 @@ from hadoctor.cli.options import (
     with_diagnosis_paths,
 )
 from hadoctor.cli.output import write_outputs, write_report
+from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report, Wait
 from hadoctor.facts.subject import Input

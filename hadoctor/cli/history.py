@@ -101,8 +101,8 @@ def run_history(
 ) -> NoReturn:
     """Reads the logs, prints their incidents, and exits. `on` has the values of --on, and is empty for
     --all."""
-    from hadoctor.cli.check import parse_outputs
     from hadoctor.cli.output import save_outputs, use_color
+    from hadoctor.cli.report_options import parse_outputs
 
     inputs, verbose = options.paths, options.verbose
     if inputs and on is not None:

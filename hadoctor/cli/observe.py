@@ -9,10 +9,12 @@ from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, NoReturn
 
-from hadoctor.cli.check import exit_code, load_config_and_rules, parse_outputs
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options, parse_targets, targets_for_node
 from hadoctor.cli.output import print_gaps, write_outputs, write_report
+from hadoctor.cli.report_options import parse_outputs
+from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.terminal import counting_progress, showing_progress
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.archive import UnpackError

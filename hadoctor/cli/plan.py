@@ -11,8 +11,6 @@ from typing import Annotated
 
 import typer
 
-from hadoctor import engine
-from hadoctor.cli.check import load_config_and_rules
 from hadoctor.cli.cluster_input import ClusterInput, read_cluster
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import (
@@ -33,6 +31,7 @@ from hadoctor.cli.options import (
 )
 from hadoctor.cli.output import use_color
 from hadoctor.cli.plan_stop import THIS_NODE, answer_stop, is_safe, read_stop_commands
+from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.inputs import corosync, pacemaker
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
@@ -46,7 +45,8 @@ from hadoctor.collect.inputs.language import (
 )
 from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
 from hadoctor.engine.baseline import finding_objects, fingerprint
-from hadoctor.engine.run import run
+from hadoctor.engine.pipeline import run
+from hadoctor.engine.suppressions import apply_suppressions, find_suppressions
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
@@ -228,10 +228,9 @@ def compare_pacemaker_findings(
     added, removed = _compare_findings(
         *(check(pacemaker.pacemaker_subject(text, CIB, targets)) for text in texts)
     )
-    # The first item of the result has the findings that no comment in `remarks` suppresses.
-    unsuppressed = engine.apply_suppressions(
-        _move_to_source(added, new), engine.find_suppressions(remarks), None
-    )[0]
+    unsuppressed = apply_suppressions(
+        _move_to_source(added, new), find_suppressions(remarks)
+    ).remaining
     return unsuppressed, _move_to_source(removed, old)
 
 

@@ -7,13 +7,14 @@ import sys
 from collections.abc import Sequence
 from typing import NoReturn
 
-from hadoctor.cli.check import exit_code, parse_outputs
 from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options, parse_targets
 from hadoctor.cli.output import write_outputs
 from hadoctor.cli.repair_conclusion import print_conclusion
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.cli.report_options import parse_outputs
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.jobs import Scope

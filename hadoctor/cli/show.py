@@ -9,7 +9,6 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.check import load_config_and_rules
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
@@ -24,6 +23,7 @@ from hadoctor.cli.options import (
     Target,
     complete_from,
 )
+from hadoctor.cli.settings import load_config_and_rules
 
 TOPICS = ("facts", "config", "schema")
 
@@ -90,7 +90,7 @@ def show(
     if what == "config":
         _print_config(options)
     elif what == "schema":
-        from hadoctor.cli.check import schema_text
+        from hadoctor.cli.show_config import schema_text
 
         sys.stdout.write(schema_text())
     elif all_ or on:
@@ -104,8 +104,8 @@ def show(
 
 
 def _print_config(options: Options) -> None:
-    from hadoctor.cli.check import config_lines
     from hadoctor.cli.options import targets_for_files
+    from hadoctor.cli.show_config import config_lines
     from hadoctor.report.text import printable
 
     config, rules = load_config_and_rules(options)

@@ -1,6 +1,7 @@
 """Diagnoses a cluster from snapshots of its nodes. A single node counts as a cluster of one.
 
-`run.diagnose` is the entry point. `pasted` calls it for pasted text, and `saved_nodes` serves `check`.
+`run.diagnose` is the entry point. `pasted` calls it for pasted text, and `saved_nodes` serves `check`,
+which has the steps of `hadoctor check`.
 
 * `input_files` reads the files to diagnose. `bundles` and `bundle_facts` make snapshots from support
   bundles, and `pasted_parts` and `pasted_nodes` from pasted text. `wanted_output` says what to paste next.

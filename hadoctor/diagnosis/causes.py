@@ -27,7 +27,7 @@ from hadoctor.diagnosis.graph import (
     when_of,
 )
 from hadoctor.engine import Cause
-from hadoctor.engine.judge import best_informed
+from hadoctor.engine.duplicates import best_informed
 from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import Trail

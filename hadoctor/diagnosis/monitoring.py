@@ -92,7 +92,7 @@ def unreachable_node(host: Unreachable) -> Unmet:
 def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     health, snapshots = diagnosis.report.health, diagnosis.snapshots
     if not (health and health.observations):
-        yield Unmet("members", "no node was examined", seen=False)
+        yield Unmet("members", "no node was examined", was_checked=False)
         return
     names = {member.subject.input.path: member.name for member in snapshots.members}
     observers: dict[Unmet, dict[str, None]] = {}
@@ -211,7 +211,7 @@ def primaries(snapshots: Snapshots) -> dict[str, list[str]]:
 def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
     """Returns for each online member whether all that runs now would run again after its loss; None if that
     is not known."""
-    from hadoctor.engine.run import TAKEOVER_TIMEOUT
+    from hadoctor.engine.takeovers import TAKEOVER_TIMEOUT
     from hadoctor.scheduler.simulate import Scheduler
     from hadoctor.scheduler.verdict.survive import check_takeovers
 

@@ -26,8 +26,8 @@ from hadoctor.diagnosis.graph import (
     layer_of_code,
 )
 from hadoctor.engine import Report, Skipped
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection, rule_of
-from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
@@ -84,7 +84,7 @@ def diagnose(
     )
     options = rules, members[0].targets, settings
     report = run(
-        inputs, *options, per_node=True, routes=routes, source=_source_arguments(snapshots)
+        inputs, *options, per_node=True, routes=routes, why_arguments=_source_arguments(snapshots)
     )
     report = report._replace(findings=_without_repeated_failures(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)

@@ -1,4 +1,4 @@
-"""Checks a text that may not be saved yet, as `hadoctor check` would check its file.
+"""Reads a text that may not be saved yet, and its settings, as `hadoctor check` would read its file.
 
 Editors do this for every file that somebody opens. So only built-in rules run, and never site rules (a team's
 own): no setting can load code."""
@@ -11,10 +11,9 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.language import SIZE_MAX, too_many_bytes
 from hadoctor.collect.probe.local_releases import with_installed
-from hadoctor.engine import Report
 from hadoctor.engine.config import Config, discover
+from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection, select_rules
-from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input
 from hadoctor.target import Targets
@@ -26,8 +25,7 @@ class Setup(NamedTuple):
     rules: RuleSelection
     targets: Targets
     settings: Settings
-    local: bool
-    """Whether the text belongs to a file on disk, so that the related files in its folder are read too."""
+    has_path: bool
     why_settings_unused: str
     """Why the settings files that were found are not used; empty if one is used, or if there is none."""
 
@@ -42,8 +40,8 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
     return Setup(
         select_rules(config.select, config.ignore, site).without_site(),
         _with_installed(config.targets),
-        config.settings(fixes=True),
-        local=bool(path),
+        config.settings(with_fix_limits=True),
+        has_path=bool(path),
         why_settings_unused="" if config.path else "; ".join(why for _, why in config.unused_files),
     )
 
@@ -55,12 +53,9 @@ def _with_installed(targets: Targets) -> Targets:
     return with_installed(targets)
 
 
-def check(name: str, data: bytes, setup: Setup) -> Report:
+def read(name: str, data: bytes, setup: Setup) -> Inputs:
+    """Reads a text. If it has a path, the related files in its folder are read too."""
     if len(data) > SIZE_MAX:
-        return run([Input(name, "unknown", too_many_bytes(data))], setup.rules, setup.targets)
-    inputs = (
-        subjects_at_path(name, data, setup.targets)
-        if setup.local
-        else subjects_in_text(name, data, setup.targets)
-    )
-    return run(inputs, setup.rules, setup.targets, setup.settings)
+        return Inputs((Input(name, "unknown", too_many_bytes(data)),), (name,))
+    read_subjects = subjects_at_path if setup.has_path else subjects_in_text
+    return Inputs(tuple(read_subjects(name, data, setup.targets)), (name,))

@@ -27,8 +27,8 @@ FILE_NAMES = ("hadoctor.toml", "pyproject.toml")
 PROFILES = ("lab", "default", "strict")
 SIZE_MAX = 1024 * 1024
 NAMED_BY_OPTION = "named by --config"
-ABOVE_CWD = "nearest to the working directory"
-ABOVE_INPUT = "nearest to the input"
+FOUND_ABOVE_CWD = "nearest to the working directory"
+FOUND_ABOVE_INPUT = "nearest to the input"
 KEYS = (
     "profile",
     "select",
@@ -71,19 +71,18 @@ class Config(NamedTuple):
     raw_table: Mapping[str, Any] = {}
     """The table that these values come from."""
     origin: str = NAMED_BY_OPTION
-    """How the file was found: `NAMED_BY_OPTION`, `ABOVE_CWD` or `ABOVE_INPUT`."""
+    """How the file was found: `NAMED_BY_OPTION`, `FOUND_ABOVE_CWD` or `FOUND_ABOVE_INPUT`."""
     unused_files: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
-    unknown: tuple[str, ...] = ()
-    """Settings in the file that this release ignores."""
-    counted: tuple[str, ...] = ()
+    unknown_keys: tuple[str, ...] = ()
+    counted_kinds: tuple[str, ...] = ()
     """The setting `count`. By default, the findings in some kinds of files that are found in a folder
     (`folders.KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
 
-    def settings(self, *, fixes: bool = False) -> Settings:
+    def settings(self, *, with_fix_limits: bool = False) -> Settings:
         """Returns the settings for a run.
 
-        With `fixes`, they include `fixable` and `unfixable`, which turn fixes into advice. Repairs leave
+        The limits on fixes are `fixable` and `unfixable`, which turn fixes into advice. Repairs leave
         these out: they are planned from the edits of fixes, and have their own limits."""
         settings = Settings(
             self.severity,
@@ -93,7 +92,9 @@ class Config(NamedTuple):
             profile=self.profile,
         )
         return (
-            settings._replace(fixable=self.fixable, unfixable=self.unfixable) if fixes else settings
+            settings._replace(fixable=self.fixable, unfixable=self.unfixable)
+            if with_fix_limits
+            else settings
         )
 
 
@@ -103,7 +104,7 @@ def discover(paths: Sequence[str]) -> Config:
 
     The working directory comes first, because the inputs may be untrusted."""
     try:
-        used, origin = find(os.getcwd()), ABOVE_CWD
+        used, origin = find(os.getcwd()), FOUND_ABOVE_CWD
         absolute = [os.path.abspath(path) for path in paths]
     except FileNotFoundError:  # somebody has removed the folder that we are in
         return Config()
@@ -113,9 +114,9 @@ def discover(paths: Sequence[str]) -> Config:
     if candidates and not used and (shared := _find_above_input(os.path.commonpath(list(folders)))):
         from hadoctor.util.files import why_open_to_others
 
-        # A file that other users can change is not used. `why_open_to_others` returns why they can, or "".
+        # A file that other users can change is not used.
         candidates[shared] = why_open_to_others(shared)
-        used, origin = None if candidates[shared] else shared, ABOVE_INPUT
+        used, origin = None if candidates[shared] else shared, FOUND_ABOVE_INPUT
     default_reason = f"{used} takes precedence" if used else "it is not above all inputs"
     passed_over = tuple(
         (path, why or default_reason)
@@ -171,7 +172,7 @@ def load(path: str) -> Config:
     # kept, so that `parse_config` rejects it as a misspelling.
     unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
     known = {key: value for key, value in data.items() if key not in unknown}
-    return parse_config(path, known)._replace(unknown=unknown)
+    return parse_config(path, known)._replace(unknown_keys=unknown)
 
 
 def _has_table(path: str) -> bool:
@@ -214,7 +215,7 @@ def parse_config(path: str, data: Mapping[str, Any]) -> Config:
         baseline=_parse_path(path, "baseline", data.get("baseline", "")),
         rules=_parse_folders(path, data.get("rules", [])),
         raw_table=data,
-        counted=parse_count(f"{path}: count", data.get("count", [])),
+        counted_kinds=parse_count(f"{path}: count", data.get("count", [])),
     )
 
 

@@ -9,17 +9,27 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.language import CONF
-from hadoctor.engine.judge import Judge, Results, applies, apply_rule, duplicate_key
+from hadoctor.engine.apply_rule import applies, apply_rule
+from hadoctor.engine.duplicates import duplicate_key
 from hadoctor.engine.registry import select_rules
+from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
 from hadoctor.facts.kinds import AsCorosync3
-from hadoctor.facts.subject import COROSYNC, Subject
+from hadoctor.facts.subject import COROSYNC, NODE, Subject
 from hadoctor.finding import Finding, Reported, guided
 from hadoctor.target import COROSYNC_2, DEFAULTS, Targets
 
 if TYPE_CHECKING:
     from hadoctor.model.corosync import Corosync
+
+
+def read_for_their_releases(subjects: tuple[Subject, ...], targets: Targets) -> tuple[Subject, ...]:
+    """Returns the subjects of a run, with each file for corosync 2 read for that release. The configuration
+    of a live node is checked against the release that the node has."""
+    if any(subject.scope == NODE and not subject.saved_facts_path for subject in subjects):
+        return subjects
+    return tuple(read_for_its_release(subject, targets) for subject in subjects)
 
 
 def read_for_its_release(subject: Subject, targets: Targets = DEFAULTS) -> Subject:
@@ -38,8 +48,7 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     from hadoctor.model.corosync import Corosync
 
     conf = subject.facts.get(Corosync)
-    # The target is the release to check against. It is only replaced if it was `assumed`, that is, named by
-    # neither the user nor the input.
+    # A release that the user or the input has named is never replaced.
     if not isinstance(conf, Corosync) or not conf.target.assumed or conf.target.before("3"):
         return None
     keys = _option_names(conf.source.text)
@@ -105,18 +114,17 @@ def _is_rejected(facts: Facts) -> bool:
     )
 
 
-def with_upgrade(judge: Judge, group: Group, results: Results) -> Results:
-    """Returns the results for a group. If it is a file for corosync 2, adds what corosync 3 says about
-    it."""
+def run_for_both_releases(runner: RuleRunner, group: Group) -> Results:
+    """Runs the rules on a group. If it is a file for corosync 2, adds what corosync 3 says about it."""
+    results = runner.run(group)
     if group.scope != COROSYNC or not isinstance(group.facts, Facts):
         return results
-    # `as_corosync_2` has kept the facts of the file as corosync 3 reads it in `AsCorosync3`.
     if isinstance(as_newer := group.facts.get(AsCorosync3), AsCorosync3):
-        newer = judge.results(group._replace(facts=as_newer.facts))
-        results.found = list(_combine_findings(results.found, newer.found))
+        newer = runner.run(group._replace(facts=as_newer.facts))
+        results.findings = list(_combine_findings(results.findings, newer.findings))
         results.skipped += (skipped for skipped in newer.skipped if skipped.cut_off)
         results.broken += newer.broken
-        results.checked |= newer.checked
+        results.completed_codes |= newer.completed_codes
     return results
 
 

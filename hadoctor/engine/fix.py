@@ -7,23 +7,20 @@ error, or does not remove its finding.
 
 from __future__ import annotations
 
-import re
 from collections import Counter
-from collections.abc import Callable, Iterator
-from difflib import Match, SequenceMatcher
+from collections.abc import Callable
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
-from hadoctor.engine import Report
-from hadoctor.engine.judge import MAX_FINDINGS
+from hadoctor.engine.apply_rule import MAX_FINDINGS
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection, is_selected, rule_of
-from hadoctor.engine.run import run
+from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
-from hadoctor.model.redaction import NearbySecrets, shown_bytes
-from hadoctor.source import Source, decode_for_display
+from hadoctor.source import decode_for_display
 from hadoctor.target import Targets
 
 MAX_PASSES = 50
@@ -36,7 +33,7 @@ SYNTAX_ERROR_CODES = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020"
 
 Check = Callable[[bytes], Report]
 """A function that returns the report on a text."""
-Choice = Callable[[Reported, bytes, bytes], bool]
+Confirm = Callable[[Reported, bytes, bytes], bool]
 """A function that confirms a fix, given its finding and the text before and after it."""
 
 
@@ -44,27 +41,22 @@ def make_checker(
     path: str,
     rules: RuleSelection,
     targets: Targets,
-    beside: str | None = None,
+    companion_folder: str | None = None,
     kind: str = "",
     settings: Settings = Settings(),  # noqa: B008 an immutable value
-    uncounted: frozenset[str] = frozenset(),
+    uncounted_notations: frozenset[str] = frozenset(),
     search_root: str | None = None,
 ) -> Check:
     """Returns a function that checks a text as if it were at `path`.
 
-    `beside` is the folder with the other files that belong to the text. `kind` is its language, which no
-    fix changes. The report leaves out what must not be fixed: findings that `settings` ignores, and findings
-    in the notations in `uncounted`. `search_root` is the folder in which a search has found the file."""
+    The report leaves out what must not be fixed: findings that `settings` ignores, and findings in
+    `uncounted_notations`. `kind` is the text's language, which no fix changes. The other parameters are those
+    of `Subject`."""
 
     def check(text: bytes) -> Report:
-        subject = from_bytes(path, text, targets, beside, kind, search_root)
-        return run(
-            # This drops the configurations in the `uncounted` notations, which do not affect the exit code.
-            split_uncounted([mark_uncounted(subject, uncounted)], []),
-            rules,
-            targets,
-            settings,
-        )
+        subject = from_bytes(path, text, targets, companion_folder, kind, search_root)
+        counted = split_uncounted([mark_uncounted(subject, uncounted_notations)], [])
+        return run(counted, rules, targets, settings)
 
     return check
 
@@ -84,35 +76,33 @@ class Fixed(NamedTuple):
 def fix(
     data: bytes,
     check: Check,
-    classes: frozenset[Applicability],
-    choose: Choice | None = None,
+    applicabilities: frozenset[Applicability],
+    confirm: Confirm | None = None,
 ) -> Fixed:
-    """Applies the fixes of the given `classes`, such as the safe ones, to a text.
-
-    `check` returns the report on a text. `choose` confirms each fix, and gets the text before and after
-    it."""
+    """Applies the fixes with the given `applicabilities`, such as the safe ones, to a text."""
     report = check(data)
     applied: list[Reported] = []
     refused: set[tuple[object, ...]] = set()
     dropped: list[Reported] = []
-    for _ in range(MAX_PASSES if choose is None else MAX_INTERACTIVE_PASSES):
+    for _ in range(MAX_PASSES if confirm is None else MAX_INTERACTIVE_PASSES):
         waiting = [
             reported
-            for reported in fixable_findings(report, classes)
+            for reported in fixable_findings(report, applicabilities)
             if reported.identity not in refused
         ]
         if _has_syntax_errors(report):
             # A line may only seem useless because another one cannot be read. So fixes that remove lines
             # come last, and only if unsafe fixes are allowed.
             harmless = [reported for reported in waiting if not _removes_lines(reported)]
-            waiting = harmless or (waiting if Applicability.UNSAFE in classes else [])
+            if harmless or Applicability.UNSAFE not in applicabilities:
+                waiting = harmless
         batch = non_overlapping(waiting)
         if not batch:
             break
-        if choose is not None:
+        if confirm is not None:
             batch = [_covering_finding(batch[0], waiting)]
             after = apply(data, _edits(batch))
-            if after == data or not choose(batch[0], data, after):
+            if after == data or not confirm(batch[0], data, after):
                 refused.add(batch[0].identity)
                 continue
         good, bad = _bisect_batch(batch, data, report, check)
@@ -128,7 +118,7 @@ def fix(
         # The passes are used up, so the fixes that are left count as dropped.
         remaining = (
             reported
-            for reported in fixable_findings(report, classes)
+            for reported in fixable_findings(report, applicabilities)
             if reported.identity not in refused
         )
         dropped += remaining
@@ -184,51 +174,6 @@ def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
     return fixed if new_errors(report, after) else fixed._replace(data=data, report=after)
 
 
-def masked_diff(before: bytes, after: bytes, old: str, new: str, context: int = 3) -> list[str]:
-    """Returns a unified diff without secrets. `old` and `new` are the names of the texts."""
-
-    hunks = list(unified_hunks(*_lines_to_show(before, after, old), context))
-    lines = [line for hunk in hunks for line in hunk.split("\n")]
-    return [f"--- {old}", f"+++ {new}", *lines] if lines else []
-
-
-def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], list[str]]:
-    """Returns the lines of both texts, with secrets masked.
-
-    A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
-    # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
-    old, new = (
-        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
-    )
-    secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
-    masked = [
-        decode_for_display(shown_bytes(source, 0, len(source.data))).split("\n")
-        for source in (old, new)
-    ]
-    unchanged = set(masked[0]).intersection(masked[1])
-
-    def lines(data: bytes, stripped: Source, masked_lines: list[str]) -> list[str]:
-        """Returns the lines of one text. A line without a secret keeps its original bytes."""
-        result = []
-        for raw, bare, hidden in zip(
-            decode_for_display(data).split("\n"),
-            decode_for_display(stripped.data).split("\n"),
-            masked_lines,
-            strict=True,
-        ):
-            # A line that differs between the texts may have a secret that was only recognised in the other.
-            line = (
-                hidden
-                if hidden in unchanged
-                else secrets[0].mask_copied_text(secrets[1].mask_copied_text(hidden))
-            )
-            result.append(raw if line == bare else line)
-        *ended, last = result
-        return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
-
-    return lines(before, old, masked[0]), lines(after, new, masked[1])
-
-
 class _Step(NamedTuple):
     """Fixes that work together, and the resulting text."""
 
@@ -254,14 +199,14 @@ def _bisect_batch(
     return good + more_good, bad + more_bad
 
 
-def fixable_findings(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
-    """Returns the findings with a fix of these classes that edits only the finding's own file."""
-    return [reported for reported in report.findings if _is_fixable(reported, classes)]
+def fixable_findings(report: Report, applicabilities: frozenset[Applicability]) -> list[Reported]:
+    """Returns the findings with a fix of these applicabilities that edits only the finding's own file."""
+    return [reported for reported in report.findings if _is_fixable(reported, applicabilities)]
 
 
-def _is_fixable(reported: Reported, classes: frozenset[Applicability]) -> bool:
+def _is_fixable(reported: Reported, applicabilities: frozenset[Applicability]) -> bool:
     fix = reported.finding.fix
-    if fix is None or not fix.edits or fix.applicability not in classes:
+    if fix is None or not fix.edits or fix.applicability not in applicabilities:
         return False
     return all(edit.span.source.name == reported.finding.at.source.name for edit in fix.edits)
 
@@ -331,61 +276,3 @@ def _reduces_findings(batch: list[Reported], before: Report, after: Report) -> b
         or codes[reported.code] >= MAX_FINDINGS
         for reported in batch
     )
-
-
-# Unified diffs in linear time. difflib alone takes minutes for thousands of similar changes.
-
-WINDOW_LINES = 150
-"""The number of lines that are compared at once, if the text can be cut there."""
-
-
-def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator[str]:
-    """Yields the lines of all hunks of a unified diff, without the file header."""
-    for hunk in _WindowedMatcher(before, after).get_grouped_opcodes(context):
-        # An opcode is (tag, start in `before`, end in `before`, start in `after`, end in `after`).
-        yield f"@@ -{_format_range(hunk[0][1], hunk[-1][2])} +{_format_range(hunk[0][3], hunk[-1][4])} @@"
-        for tag, i, i_end, j, j_end in hunk:
-            yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
-            if tag != "equal":
-                yield from ("+" + line for line in after[j:j_end])
-
-
-def _format_range(start: int, end: int) -> str:
-    """Returns a range of lines as a hunk header writes it: `first,count`, counted from 1. A single line has
-    no count, and an empty range names the line before it."""
-    return str(end) if end - start == 1 else f"{min(start + 1, end)},{end - start}"
-
-
-class _WindowedMatcher(SequenceMatcher[str]):
-    """A SequenceMatcher that compares long texts window by window."""
-
-    def __init__(self, before: list[str], after: list[str]) -> None:
-        super().__init__(None, [], [])
-        self.before, self.after = before, after
-
-    def get_matching_blocks(self) -> list[Match]:
-        blocks = [Match(0, 0, 0)]
-        i = j = 0
-        for i_end, j_end in self._window_ends():
-            window = SequenceMatcher(None, self.before[i:i_end], self.after[j:j_end])
-            # difflib ends each list with a block of size 0. Blocks that touch across a window's end are
-            # joined.
-            for before_index, after_index, size in window.get_matching_blocks()[:-1]:
-                last = blocks[-1]
-                if (last.a + last.size, last.b + last.size) == (i + before_index, j + after_index):
-                    blocks[-1] = last._replace(size=last.size + size)
-                else:
-                    blocks.append(Match(i + before_index, j + after_index, size))
-            i, j = i_end, j_end
-        return [*blocks, Match(i, j, 0)]
-
-    def _window_ends(self) -> Iterator[tuple[int, int]]:
-        """Yields the indexes in both texts at which windows end: at lines that occur once in each text."""
-        counts = Counter(self.before + self.after)
-        index_in_after = {line: j for j, line in enumerate(self.after) if counts[line] == 2}
-        last = (0, 0)
-        for i, line in enumerate(self.before):
-            if i >= last[0] + WINDOW_LINES and index_in_after.get(line, -1) > last[1]:
-                last = (i, index_in_after[line])
-                yield last
-        yield len(self.before), len(self.after)

@@ -7,7 +7,6 @@ about resources."""
 from __future__ import annotations
 
 import os
-import re
 import sys
 import threading
 from collections.abc import Iterable, Iterator, Sequence
@@ -19,7 +18,7 @@ from types import ModuleType
 from typing import NamedTuple
 
 from hadoctor.condition import Condition
-from hadoctor.facts.subject import COROSYNC, SCOPES, Input
+from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Reported
 from hadoctor.rule import Rule, Selector, group_code
 from hadoctor.util.compat import is_zipped, list_folder, read_text
@@ -165,17 +164,17 @@ class RuleSelection:
 
     def __init__(
         self,
-        chosen: Iterable[RuleFile],
-        loaded: Iterable[tuple[str, Rule]] = (),
+        files: Iterable[RuleFile],
+        loaded_with_scopes: Iterable[tuple[str, Rule]] = (),
         site: Sequence[SiteRule | Input] = (),
     ) -> None:
-        # `chosen` are loaded on demand. `loaded` has pairs of a scope and a rule that is already loaded.
-        self._files = tuple(chosen)
-        self.site = {entry.rule.code: entry for entry in site if isinstance(entry, SiteRule)}
-        """The site rules, by code."""
-        self.unloaded = tuple(entry for entry in site if isinstance(entry, Input))
-        """The site rules that could not be loaded."""
-        self._loaded = (*loaded, *((entry.scope, entry.rule) for entry in self.site.values()))
+        self._files = tuple(files)
+        self.site_rules = {entry.rule.code: entry for entry in site if isinstance(entry, SiteRule)}
+        self.unloadable_site_rules = tuple(entry for entry in site if isinstance(entry, Input))
+        self._loaded = (
+            *loaded_with_scopes,
+            *((entry.scope, entry.rule) for entry in self.site_rules.values()),
+        )
         self._by_scope: dict[str, tuple[Rule, ...]] = {}
 
     def of(self, scope: str) -> tuple[Rule, ...]:
@@ -190,9 +189,10 @@ class RuleSelection:
 
     def load(self, *, peers: bool) -> None:
         """Loads the rules for a node ahead of time. With `peers`, also loads those that compare nodes."""
-        # These are scopes from `SCOPES`. A "pair" is a CIB with the corosync.conf of the same cluster.
-        for scope in ("corosync", "pacemaker", "pair", "node", *["peers"] * peers):
+        for scope in (COROSYNC, PACEMAKER, PAIR, NODE):
             self.of(scope)
+        if peers:
+            self.of(PEERS)
 
     def without_site(self) -> RuleSelection:
         return RuleSelection(self._files)
@@ -200,7 +200,9 @@ class RuleSelection:
     def names(self, scope: str) -> tuple[tuple[str, str], ...]:
         """Returns the codes and names of the rules for a scope, without loading them."""
         site = (
-            (code, entry.rule.name) for code, entry in self.site.items() if entry.scope == scope
+            (code, entry.rule.name)
+            for code, entry in self.site_rules.items()
+            if entry.scope == scope
         )
         return (*((file.code, file.name) for file in self._files if file.scope == scope), *site)
 
@@ -296,25 +298,3 @@ def _unknown_code_message(prefix: str) -> str:
 
     suggestion = suggest(prefix, [file.code for file in rule_files()], distance=1)
     return f"no rule code starts with {prefix!r}{did_you_mean(suggestion)}"
-
-
-SECTIONS = ("Why", "When to ignore it", "Bad", "Good", "Sources")
-
-
-class RulePage(NamedTuple):
-    """The documentation of a rule: its title, its introduction (`lead`), and its sections by heading."""
-
-    title: str
-    lead: str
-    sections: dict[str, str]
-
-
-def parse_page(text: str) -> RulePage:
-    """Parses the page in the docstring of a rule's module."""
-    head, *parts = re.split(r"^## ", text.strip() + "\n", flags=re.MULTILINE)
-    title, _, lead = head.removeprefix("# ").partition("\n")
-    sections = {}
-    for part in parts:
-        name, _, body = part.partition("\n")
-        sections[name.strip()] = body.strip("\n")
-    return RulePage(title.strip(), lead.strip(), sections)

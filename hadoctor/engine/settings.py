@@ -8,6 +8,16 @@ from typing import NamedTuple
 from hadoctor.finding import Reported, Severity, guided
 from hadoctor.thing import ThingKind
 
+USUAL_IN_A_LAB = (
+    *("FEN001", "FEN004", "FEN014", "FEN027", "FEN031", "QUO005", "PCM010"),  # no real fencing
+    *("SEC001", "SEC002", "SEC012", "SEC019"),  # a trusted network
+    *("NET017", "QUO010", "QUO016", "TOT016"),  # little hardware
+    *("SYS004", "SYS005", "SYS014"),  # disposable nodes
+)
+"""The rules about shortcuts that are usual in a lab, and with which a cluster still runs."""
+CRITICAL_FAMILIES = ("FEN", "QUO", "SEC")
+"""The families whose warnings are errors in the profile `strict`."""
+
 
 class Settings(NamedTuple):
     """Which findings are reported, how severe they are, and which ones may be fixed."""
@@ -27,7 +37,7 @@ class Settings(NamedTuple):
     unfixable: tuple[str, ...] = ()
     """The codes whose fixes must not be applied."""
 
-    def ignored(self, path: str) -> tuple[str, ...]:
+    def ignored_codes(self, path: str) -> tuple[str, ...]:
         """Returns the codes and prefixes that are ignored for a file."""
         if not self.per_file_ignores:
             return ()
@@ -49,7 +59,7 @@ class Settings(NamedTuple):
             return False
         finding = reported.finding
         return any(
-            bool(codes := self.ignored(at.source.name)) and reported.within(codes)
+            bool(codes := self.ignored_codes(at.source.name)) and reported.within(codes)
             for at in (finding.at, *(note.at for note in finding.notes))
         )
 
@@ -87,20 +97,8 @@ class Settings(NamedTuple):
         return reported._replace(severity=self.severity_of(reported), finding=finding)
 
 
-# Profiles change severities to suit the purpose of a cluster. They never turn a rule off.
-
-USUAL_IN_A_LAB = (
-    *("FEN001", "FEN004", "FEN014", "FEN027", "FEN031", "QUO005", "PCM010"),  # no real fencing
-    *("SEC001", "SEC002", "SEC012", "SEC019"),  # a trusted network
-    *("NET017", "QUO010", "QUO016", "TOT016"),  # little hardware
-    *("SYS004", "SYS005", "SYS014"),  # disposable nodes
-)
-"""The rules about shortcuts that are usual in a lab, and with which a cluster still runs."""
-CRITICAL_FAMILIES = ("FEN", "QUO", "SEC")
-"""The families whose warnings are errors in the profile `strict`."""
-
-
 def profile_severity(profile: str, reported: Reported) -> Severity:
+    """Returns the severity that suits the purpose of a cluster. A profile never turns a rule off."""
     # `blocks` is set if the defect keeps the real program from loading the file or from starting.
     if profile == "lab" and reported.code in USUAL_IN_A_LAB and not reported.finding.blocks:
         return Severity.INFO

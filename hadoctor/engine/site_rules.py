@@ -24,10 +24,12 @@ from typing import Any, NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
+from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_exception
 from hadoctor.engine.config import NAMED_BY_OPTION, Config, discover
-from hadoctor.engine.examples import Example, rule_examples, run_example
-from hadoctor.engine.judge import MAX_FINDINGS, describe_exception
-from hadoctor.engine.registry import SECTIONS, SITE_PACKAGE, RuleSelection, SiteRule, parse_page
+from hadoctor.engine.examples import Example, rule_examples
+from hadoctor.engine.examples.run import run_example
+from hadoctor.engine.registry import SITE_PACKAGE, RuleSelection, SiteRule
+from hadoctor.engine.rule_page import SECTIONS, parse_page
 from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Finding, Fix, Severity, Unchecked
@@ -316,7 +318,7 @@ def _trusted_entries() -> list[bytes]:
 def page_failures(site: SiteRule) -> Iterator[str]:
     """Yields each way in which a site rule and its page disagree."""
     rule, page = site.rule, parse_page(site.rule.page)
-    if page.title != f"{rule.code} {rule.name}" or not page.lead:
+    if page.title != f"{rule.code} {rule.name}" or not page.introduction:
         yield f"the page must start with '# {rule.code} {rule.name}' and a summary"
     if missing := [name for name in SECTIONS if not page.sections.get(name)]:
         yield f"sections missing from the page: {', '.join(missing)}"

@@ -12,10 +12,10 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.pacemaker import as_partial, with_cib_names
 from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import apply
-from hadoctor.engine import Change, Report, Upgrade, location_key
 from hadoctor.engine.corosync_2 import read_for_its_release
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection
-from hadoctor.engine.run import run
+from hadoctor.engine.results import Change, Report, Upgrade, location_key
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
@@ -30,11 +30,11 @@ def with_upgrade(
     targets: Targets,
     rules: RuleSelection,
     settings: Settings,
-    limits: Sequence[str] = (),
+    also_unchecked: Sequence[str] = (),
 ) -> Report:
     """Returns the report with its `upgrade` filled in.
 
-    `targets` must name a distribution. `limits` describes what else was not checked."""
+    `targets` must name a distribution."""
     checker = _UpgradeChecker(targets, rules, settings)
     configurations = [subject for subject in report.subjects if subject.scope != NODE]
     files: list[Subject] = []
@@ -47,10 +47,10 @@ def with_upgrade(
         # The configurations of a node have the node's releases as their targets, and not the distribution.
         of_node = not (subject.targets or targets).distribution
         (nodes.setdefault(subject.saved_facts_path, []) if of_node else files).insert(0, subject)
-    # `location_key` is the code, the file and the offset of a finding.
     names = {file.input.path for file in files}
     changes = checker.changes(
-        files, [reported for reported in report.findings if location_key(reported)[1] in names]
+        files,
+        [reported for reported in report.findings if reported.finding.at.source.name in names],
     )
     # A change that several nodes need is listed once.
     shared: dict[tuple[object, ...], Change] = {}
@@ -62,7 +62,7 @@ def with_upgrade(
     changes += shared.values()
     listed = {location_key(change.reported) for change in changes}
     errors = (reported for reported in report.findings if reported.severity is Severity.ERROR)
-    unchecked = (*limits, *_unchecked(report, configurations, targets.distribution))
+    unchecked = (*also_unchecked, *_unchecked(report, configurations, targets.distribution))
     upgrade = Upgrade(
         targets.distribution,
         tuple(sorted(changes, key=lambda change: -change.reported.severity)),
@@ -88,14 +88,16 @@ class _UpgradeChecker:
     def changes(self, subjects: Sequence[Subject], findings: Sequence[Reported]) -> list[Change]:
         """Returns those `findings` for the target that matter for the upgrade: the warnings and errors that
         the current releases do not have."""
-        today = {subject.input.path: subject for subject in self._today(subjects)}
+        today = {subject.input.path: subject for subject in self._read_for_today(subjects)}
         known = {
             (*location_key(reported), reported.severity)
             for reported in self.findings(list(today.values()))
         }
         self.needs_stop |= any(map(self._leaves_corosync_2, today.values()))
         return [
-            Change(reported, self._possible_today(reported, today.get(location_key(reported)[1])))
+            Change(
+                reported, self._possible_today(reported, today.get(reported.finding.at.source.name))
+            )
             for reported in findings
             if reported.severity > Severity.INFO
             and (
@@ -107,7 +109,7 @@ class _UpgradeChecker:
             )
         ]
 
-    def _today(self, subjects: Sequence[Subject]) -> Iterator[Subject]:
+    def _read_for_today(self, subjects: Sequence[Subject]) -> Iterator[Subject]:
         """Yields the subjects, read for the releases that run today.
 
         These are the node's releases, or those that a file names, or else those of the distribution's

@@ -171,16 +171,6 @@ def unique_files(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterato
             yield subject
 
 
-def record_subjects(
-    subjects: Iterator[Subject | Input], seen: list[Subject]
-) -> Iterator[Subject | Input]:
-    """Yields everything unchanged, and appends the subjects and their parts to `seen`."""
-    for subject in subjects:
-        if isinstance(subject, Subject):
-            seen += subject, *subject.parts
-        yield subject
-
-
 Ranges = list[tuple[int, int]]
 """Offsets in the text with the placeholders."""
 

@@ -175,8 +175,8 @@ def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
     """Returns what `hadoctor check` reports for the files. Only comments in the files can suppress
     findings; any hadoctor.toml is ignored."""
     from hadoctor.collect.inputs.files import subjects
+    from hadoctor.engine.pipeline import run
     from hadoctor.engine.registry import select_rules
-    from hadoctor.engine.run import run
 
     with tempfile.TemporaryDirectory(prefix="hadoctor-") as folder:
         for name, data in files.items():

@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import subject
 from hadoctor.command import Command, sh
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import running

@@ -16,7 +16,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.defect import STOP_INTENTS, Intent
 from hadoctor.diagnosis.graph import is_current_problem, may_be_deliberate
 from hadoctor.engine import Report
-from hadoctor.engine.judge import describe_exception
+from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.files import PAUSE_HA, Proxmox

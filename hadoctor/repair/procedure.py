@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeVar, get_type_hints
 
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
-from hadoctor.engine.fix import masked_diff
+from hadoctor.engine.diff import masked_diff
 from hadoctor.facts import Facts, Unknown
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync

@@ -12,7 +12,7 @@ from xml.sax.saxutils import escape, quoteattr
 
 from hadoctor.engine import Report
 from hadoctor.engine.baseline import digest, fingerprint
-from hadoctor.engine.registry import parse_page
+from hadoctor.engine.rule_page import parse_page
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import (
     NOT_CHECKED,
@@ -246,7 +246,7 @@ def _rule(code: str) -> dict[str, Any]:
     return {
         "id": code,
         "name": rule.name,
-        "shortDescription": {"text": " ".join(page.lead.split())},
+        "shortDescription": {"text": " ".join(page.introduction.split())},
         "help": {"text": rule.page.strip(), "markdown": rule.page.strip()},
         **({"helpUri": url} if (url := page_url(code)) else {}),
         "defaultConfiguration": {"level": SARIF_LEVELS[rule.severity]},

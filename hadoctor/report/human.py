@@ -408,8 +408,9 @@ def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[
     only some rules were run."""
     yield []
     for before, heading in _UPGRADE_HEADINGS.items():
-        # `change.before` says whether the change can be made before the upgrade.
-        findings = [change.reported for change in upgrade.changes if change.before is before]
+        findings = [
+            change.reported for change in upgrade.changes if change.can_precede_upgrade is before
+        ]
         if findings:
             yield [HANG, ("path", heading)]
         for entry in fold(findings):

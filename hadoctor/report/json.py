@@ -9,7 +9,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.engine import Account, Cause, Report
-from hadoctor.engine.judge import duplicate_key
+from hadoctor.engine.duplicates import duplicate_key
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.model.redaction import reveals_secret
@@ -187,7 +187,7 @@ def _wait_field(report: Report) -> dict[str, Any]:
     missing = [
         {
             "condition": unmet.condition,
-            "status": "broken" if unmet.seen else "not-seen",
+            "status": "broken" if unmet.was_checked else "not-seen",
             "node": unmet.node or None,
             "resource": unmet.resource or None,
             "text": unmet.text,

@@ -79,7 +79,7 @@ def state(report: Report) -> PluginState:
     """Returns the plugin state. UNKNOWN outranks WARNING, as a warning must not hide that the cluster could
     not be checked. With --wait, only what is missing counts."""
     if report.wait:
-        if any(unmet.seen for unmet in report.wait.missing):
+        if any(unmet.was_checked for unmet in report.wait.missing):
             return PluginState.CRITICAL
         return PluginState.UNKNOWN if report.wait.missing else PluginState.OK
     if report.count(Severity.ERROR):

@@ -195,7 +195,7 @@ def _to_printable(data: bytes) -> str:
 
 def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
     """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
-    from hadoctor.engine.fix import masked_diff
+    from hadoctor.engine.diff import masked_diff
 
     # Tabs are not escaped: they do no harm, and `patch` needs them to match lines that are indented with
     # tabs.

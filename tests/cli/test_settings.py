@@ -9,7 +9,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from hadoctor.cli.check import schema_text
+from hadoctor.cli.show_config import schema_text
 from hadoctor.engine.config import KEYS, PROFILES, ConfigError, load, parse_config
 from hadoctor.engine.registry import rule_files
 from hadoctor.engine.settings import USUAL_IN_A_LAB

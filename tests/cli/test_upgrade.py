@@ -8,11 +8,11 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from hadoctor.cli import apply_fixes
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs import folders
 from hadoctor.collect.probe import machine
+from hadoctor.engine import fix_files
 from hadoctor.model.pacemaker.agent_history import dropped_features
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS
 from tests.daemon import available
@@ -81,7 +81,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
     installed = DEFAULTS.with_found({"corosync": version}, "installed")
     monkeypatch.setattr(folders, "LOCAL_CONFS", (str(sles),))
-    monkeypatch.setattr(apply_fixes, "with_installed", lambda _: installed)
+    monkeypatch.setattr(fix_files, "with_installed", lambda _: installed)
     done = cli(CONVERT)
     assert ("knet" in sles.read_text(), "convert a copy" in done.err) == (changed, not changed)
 
@@ -93,7 +93,7 @@ def test_a_live_node_is_diagnosed_and_repaired_for_its_own_releases(monkeypatch)
     assert asked.snapshots.members[0].targets == today.snapshots.members[0].targets
     upgrade = asked.report.upgrade
     assert [one.code for one in upgrade.blockers] == ["TOT005"]
-    assert not any(one.before for one in upgrade.changes)
+    assert not any(change.can_precede_upgrade for change in upgrade.changes)
 
 
 def test_an_answer_names_its_limits(cli):

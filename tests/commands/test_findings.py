@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from hadoctor.engine.examples import run_example
+from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, selection_of
 from hadoctor.facts.serialize import LoadError
 from hadoctor.source import Evidence

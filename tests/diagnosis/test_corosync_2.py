@@ -9,8 +9,8 @@ import pytest
 from hadoctor.collect.inputs.snapshot import installed_targets, subjects
 from hadoctor.collect.probe.corosync import ring_addresses
 from hadoctor.collect.probe.node import probe_node
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import RingAddresses
 from hadoctor.facts.node.pings import Ping, Pings

@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from hadoctor.engine.examples import Example, load_base, merge_json, parse_examples, run_example
+from hadoctor.engine.examples import Example, load_base, merge_json, parse_examples
+from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.finding import Severity

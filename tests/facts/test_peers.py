@@ -10,8 +10,8 @@ from typing import Any
 from hadoctor.rules.many_nodes._sides import format_groups, group_by_value
 
 from hadoctor.engine import Report
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules, selection_of
-from hadoctor.engine.run import run
 from hadoctor.facts import NEEDS_NODE, Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.files import Authkey

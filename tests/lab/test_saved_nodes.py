@@ -14,8 +14,8 @@ from hadoctor.collect.inputs.files import subjects
 from hadoctor.collect.inputs.snapshot import load
 from hadoctor.collect.probe.routes import read_networks
 from hadoctor.engine import Report
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.network import NetworkRoutes
 from hadoctor.model.pacemaker.agent_info import floating_addresses

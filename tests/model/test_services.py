@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.engine.config import ABOVE_CWD, Config
+from hadoctor.engine.config import FOUND_ABOVE_CWD, Config
 from hadoctor.engine.site_rules import load_site_rules
 from hadoctor.model.pacemaker import agents
 from hadoctor.model.pacemaker.services import (
@@ -92,7 +92,7 @@ def test_entries_of_a_site_need_the_trust_of_site_rules(tmp_path: Path) -> None:
     (tmp_path / "services.toml").write_text(SHOP)
     (tmp_path / "hadoctor.toml").write_text("")
     config = Config(str(tmp_path / "hadoctor.toml"), rules=(str(tmp_path),))
-    assert load_site_rules(config._replace(origin=ABOVE_CWD))
+    assert load_site_rules(config._replace(origin=FOUND_ABOVE_CWD))
     assert not service("ocf:acme:shop").test
     assert load_site_rules(config) == []
     assert service("ocf:acme:shop").tester == ("/opt/shopd",)

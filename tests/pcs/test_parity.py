@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine.examples import FILE_NAMES, rule_examples
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import rule_of, select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.generate.convert import configurations, convert
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -49,7 +49,7 @@ def planned_by(
     found = tuple(Reported(code, "rule", severity, wrong, cause) for code in maker.codes)
     report = Report("1", Targets(), (), found, (), (), 0, 0, ())
     if maker.upgrade:
-        changes = tuple(Change(one, before=True) for one in found)
+        changes = tuple(Change(one, can_precede_upgrade=True) for one in found)
         report = report._replace(findings=(), upgrade=Upgrade("sles16", changes, (), (), False, 0))
     if infos:
         return plan_node(report, Facts({}), world({}), Targets(), lambda _: True)

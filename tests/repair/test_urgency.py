@@ -81,7 +81,7 @@ def test_a_choice_comes_after_an_oversight() -> None:
 def test_a_choice_does_not_wait_if_it_must_change_for_an_upgrade() -> None:
     old = reported("TOT001", Severity.WARNING)
     fix = Fix("switch", (Edit(old.finding.at, "knet"),), Applicability.UNSAFE)
-    change = Change(old._replace(finding=old.finding._replace(fix=fix)), before=True)
+    change = Change(old._replace(finding=old.finding._replace(fix=fix)), can_precede_upgrade=True)
     made, today = Plan((), (procedure(old),)), with_causes(old)
     target = today._replace(upgrade=Upgrade("debian13", (change,), (), (), False, 0))
     turns = [urgency.sort_by_urgency(made, one).procedures[0].urgency for one in (today, target)]

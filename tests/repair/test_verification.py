@@ -97,7 +97,7 @@ FIXABLE = OPEN._replace(finding=OPEN.finding._replace(fix=Fix("close it", (Edit(
 
 
 def before_upgrade(*future: Reported, now: tuple[Reported, ...] = ()) -> Report:
-    changes = tuple(Change(reported, before=True) for reported in future)
+    changes = tuple(Change(reported, can_precede_upgrade=True) for reported in future)
     return report(*now)._replace(upgrade=Upgrade("debian13", changes, (), (), False, 0))
 
 

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.cli.check import exit_code
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText, dump, load, subjects
 from hadoctor.engine import Report, Skipped
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory

@@ -9,7 +9,7 @@ import pytest
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.command import sh
-from hadoctor.engine.examples import run_example
+from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
 from hadoctor.report.board import BoardInfo, document

@@ -7,8 +7,8 @@ import re
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine import Report
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.report import human
 from hadoctor.target import TARGETS, Targets

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.collect.inputs.files import subjects_in_text
-from hadoctor.engine.judge import apply_rule
+from hadoctor.engine.apply_rule import apply_rule
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding

@@ -12,8 +12,8 @@ from jsonschema import Draft202012Validator
 
 import hadoctor
 from hadoctor.collect.inputs.files import subjects
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.subject import COROSYNC, FLEET

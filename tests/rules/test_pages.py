@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.registry import SECTIONS, all_rules, parse_page
+from hadoctor.engine.registry import all_rules
+from hadoctor.engine.rule_page import SECTIONS, parse_page
 from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.finding import Severity
 from hadoctor.rule import Rule, When
@@ -28,7 +29,7 @@ def about_a_node(rule: Rule) -> bool:
 def test_page_is_complete(rule: Rule) -> None:
     page = parse_page(rule.page)
     assert page.title == f"{rule.code} {rule.name}"
-    assert page.lead
+    assert page.introduction
     assert tuple(page.sections) == SECTIONS
     assert all(page.sections.values())
     assert all(parse_examples(page.sections[heading]) for heading in ("Bad", "Good"))

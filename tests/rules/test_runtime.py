@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.kinds import PacemakerFile

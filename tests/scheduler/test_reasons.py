@@ -217,7 +217,7 @@ def test_without_the_scheduler_only_what_is_certain(monkeypatch):
 def test_the_scheduler_is_not_even_loaded_while_all_resources_run():
     code = """import sys
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
+from hadoctor.engine.pipeline import run
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, subjects
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.target import DEFAULTS

@@ -8,7 +8,7 @@ from hadoctor.collect.inputs.snapshot import configuration_masks, without_passwo
 from hadoctor.collect.probe.file_history import diff_with_copy, is_public, redact_line
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.collect.remote.agent.simulations import SandboxResult, Secrets
-from hadoctor.engine.fix import masked_diff
+from hadoctor.engine.diff import masked_diff
 from hadoctor.facts import Unknown
 from hadoctor.generate.values import without_secrets
 from hadoctor.util.compat import tomllib

@@ -35,9 +35,9 @@ from hadoctor.cli.lsp.document import (
 )
 from hadoctor.collect.inputs.embedded import container, has_markup
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, too_large
-from hadoctor.engine import registry
-from hadoctor.engine.judge import describe_exception
+from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.engine.registry import rule_of
+from hadoctor.engine.rule_page import parse_page
 
 
 def lsp(
@@ -250,7 +250,7 @@ def hover(
         if entry.reported and entry.start <= offset <= entry.end
     }
     for rule in filter(None, map(rule_of, sorted(codes))):
-        title, summary, sections = registry.parse_page(rule.page)
+        title, summary, sections = parse_page(rule.page)
         parts += [f"**{title}**" if markdown else title, summary, sections.get("Why", "")]
     if not parts:
         return None

@@ -14,6 +14,7 @@ from typing import Any, BinaryIO, NamedTuple
 from urllib.parse import unquote, urlsplit
 
 from hadoctor.collect.inputs.language import CIB, NOTATIONS, SIZE_MAX, notation_by_name, recognise
+from hadoctor.diagnosis.check import check_inputs
 from hadoctor.edit import apply
 from hadoctor.engine import Report, buffer
 from hadoctor.finding import Applicability, Fix, Reported, Severity
@@ -224,7 +225,8 @@ def diagnose(document: OpenDocument) -> list[Diagnostic]:
     if not document.language or not document.data.strip():
         return []
     setup, problem = setup_of(document)
-    report = buffer.check(document.path, document.data, setup)
+    inputs = buffer.read(document.path, document.data, setup)
+    report = check_inputs(inputs, setup.rules, setup.targets, setup.settings)
     return [
         *([notice(document, problem)] if problem else []),
         *_from_report(document, report),

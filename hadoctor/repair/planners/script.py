@@ -13,7 +13,7 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from hadoctor.command import Command, as_word, is_plain, joined, sh
-from hadoctor.engine.fix import masked_diff
+from hadoctor.engine.diff import masked_diff
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
 from hadoctor.repair.planners.site import ClusterContext

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.files import from_bytes, subjects, subjects_in_text
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.kinds import AuthkeyFile

@@ -8,8 +8,8 @@ import pytest
 import hadoctor
 from hadoctor.cli import main
 from hadoctor.collect.inputs.configuration import read_pasted
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.finding import Severity
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS

@@ -8,7 +8,7 @@ import pytest
 
 import hadoctor
 from bench.resources import dump
-from hadoctor.engine.fix import unified_hunks
+from hadoctor.engine.diff import unified_hunks
 from hadoctor.syntax import element
 from tests.collect.inputs.test_forms import TEXTS, said
 

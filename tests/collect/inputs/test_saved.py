@@ -26,8 +26,8 @@ from hadoctor.collect.inputs.snapshot import (
     load,
     subjects,
 )
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.serialize import LoadError

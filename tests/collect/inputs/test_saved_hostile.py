@@ -16,8 +16,8 @@ from hypothesis import strategies as st
 from hadoctor.collect.inputs.files import subjects_in_text
 from hadoctor.collect.inputs.snapshot import dump
 from hadoctor.collect.probe import node
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.report import human
 from hadoctor.target import DEFAULTS
 from tests.collect.probe.frozen import Frozen

@@ -12,8 +12,8 @@ from hadoctor.collect.inputs.snapshot import saved_kinds, subjects
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.engine import Report
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts.node.gaps import IN_TRANSITION
 from hadoctor.facts.serialize import dump, load
 from hadoctor.target import DEFAULTS

@@ -12,8 +12,8 @@ from hadoctor.collect.inputs import snapshot as saved
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
-from hadoctor.engine.run import run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.wire import dump_unknown

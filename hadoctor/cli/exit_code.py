@@ -1,0 +1,40 @@
+"""The exit code for a report, in `check` and `diagnose`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hadoctor.cli.exit import Exit
+from hadoctor.cli.options import Options
+from hadoctor.engine import Report
+from hadoctor.engine.outcome import Outcome, outcome_of
+from hadoctor.finding import Severity
+
+if TYPE_CHECKING:
+    from hadoctor.engine.fix_files import Fixer
+
+_EXIT_CODES = {
+    Outcome.CLEAN: Exit.CLEAN,
+    Outcome.FINDINGS: Exit.FINDINGS,
+    Outcome.INCOMPLETE: Exit.INPUT,
+    Outcome.FIX_FAILED: Exit.UNDONE,
+    Outcome.RULE_CRASHED: Exit.INTERNAL,
+}
+
+
+def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
+    """Returns the exit code for a report. With `--format nagios`, that is the state of the plugin."""
+    if options.format == "nagios" and fixer is None and not options.exit_zero:
+        from hadoctor.report.monitoring import state
+
+        return state(report.with_changes())
+    outcome = outcome_of(
+        report, _fail_on(options), only_selected_rules=bool(options.select), fixer=fixer
+    )
+    return _EXIT_CODES[outcome]
+
+
+def _fail_on(options: Options) -> Severity | None:
+    if options.exit_zero:
+        return None
+    return Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]

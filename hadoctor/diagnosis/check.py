@@ -1,0 +1,83 @@
+"""The steps of `check`, for the command, the Python interface and the editor alike.
+
+It is here and not in `engine/`, because one step finds the causes among the findings about saved nodes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.engine import Report, pipeline
+from hadoctor.engine.failed_actions import failed_actions
+from hadoctor.engine.inputs import Inputs
+from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.settings import Settings
+from hadoctor.engine.uncounted import with_all_errors_counted, with_uncounted
+from hadoctor.facts.subject import Subject, split_uncounted, with_parts
+from hadoctor.target import Targets
+
+if TYPE_CHECKING:
+    from hadoctor.engine.baseline_file import BaselineFile
+
+
+class OptionalSteps(NamedTuple):
+    """The steps of a check that only run on request."""
+
+    count_all_errors: bool = False
+    simulate_node_losses: bool = False
+    baseline: BaselineFile | None = None
+    find_causes: bool = False
+    """The Python interface leaves this off: its callers get the findings of saved nodes file by file."""
+
+
+def check_inputs(
+    inputs: Inputs,
+    rules: RuleSelection,
+    targets: Targets,
+    settings: Settings,
+    steps: OptionalSteps = OptionalSteps(),  # noqa: B008 an immutable value
+    on_final_findings: pipeline.FindingsListener | None = None,
+) -> Report:
+    """Returns the report on the inputs. Raises BaselineError if a new baseline cannot be written.
+
+    `on_final_findings` may only be given if `can_stream` allows it."""
+    uncounted: list[Subject] = []
+    counted = tuple(split_uncounted(inputs.items, uncounted))
+    subjects = tuple(item for item in with_parts(counted) if isinstance(item, Subject))
+
+    report = pipeline.run(counted, rules, targets, settings, on_final_findings=on_final_findings)
+    if uncounted:
+        report = with_uncounted(report, pipeline.run(uncounted, rules, targets, settings))
+    if steps.count_all_errors:
+        report = with_all_errors_counted(report)
+    report = _with_inputs(report, inputs, subjects)
+    if steps.simulate_node_losses:
+        from hadoctor.scheduler.verdict.survive import verdicts
+
+        report = report._replace(verdicts=verdicts(subjects))
+    if steps.baseline:
+        report = steps.baseline.apply(report, inputs.given_names)
+    if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
+        from hadoctor.diagnosis.run import with_causes
+
+        report = with_causes(report)
+    if targets.distribution:
+        from hadoctor.engine.upgrade import with_upgrade
+
+        report = with_upgrade(report, targets, rules, settings)
+    return report
+
+
+def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
+    """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
+    recognise renamed files. An upgrade check and counting all errors add findings afterwards."""
+    return not (steps.baseline or steps.count_all_errors or targets.distribution)
+
+
+def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) -> Report:
+    """Returns the report with what is known about the inputs without any rule."""
+    return report._replace(
+        subjects=subjects,
+        unread=inputs.unread,
+        searched=inputs.has_folder,
+        failed_actions=tuple(failed_actions(subjects)),
+    )

@@ -1,0 +1,86 @@
+"""The parts of a `Report` that `diagnosis/` provides: causes, incidents and planned work."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from hadoctor.facts.logs.incidents import History, Incident
+    from hadoctor.finding import Hint, Reported
+    from hadoctor.scheduler.transition import ClusterAction
+
+
+class Cause(NamedTuple):
+    """A warning or error that no other finding explains."""
+
+    finding: Reported
+    consequences: tuple[Reported, ...] = ()
+    """The consequences of the finding, the most severe first."""
+    leads: tuple[Hint, ...] = ()
+    """Hints at what is behind the finding, the most informative first."""
+    incident: Incident | None = None
+    """The incident in the logs whose effects the findings show."""
+    earlier_stops: tuple[Incident, ...] = ()
+    """The orderly stops before `incident` that explain why further nodes of the findings are down."""
+
+    @property
+    def orderly_stops(self) -> tuple[Incident, ...]:
+        if self.incident and self.incident.is_orderly:
+            return self.incident, *self.earlier_stops
+        return self.earlier_stops
+
+    @property
+    def findings(self) -> tuple[Reported, ...]:
+        return self.finding, *self.consequences
+
+
+class PlannedState(NamedTuple):
+    """A node that somebody has taken out of service."""
+
+    node: str
+    state: str
+    """`maintenance`, `standby` or `stopped`."""
+    since: float | None = None
+    """When that began, in seconds since the epoch; None if that is unknown."""
+    age: float | None = None
+    """The seconds from then until the facts were collected."""
+    exact: bool = False
+    """Whether `since` is the beginning. Otherwise the state may be older."""
+
+
+class Unmet(NamedTuple):
+    """Something that `diagnose --wait` is waiting for."""
+
+    condition: str
+    """The name of an invariant, or `reachable`, `idle` or `replicas`."""
+    text: str
+    was_checked: bool = True
+    node: str = ""
+    resource: str = ""
+    awaits_monitor: bool = False
+    """Whether it holds according to an agent, whose last monitor may have run before the wait began."""
+
+
+class Wait(NamedTuple):
+    """The result of `diagnose --wait`. The cluster is ready if nothing is missing."""
+
+    seconds: float
+    missing: tuple[Unmet, ...]
+    unchecked: tuple[str, ...] = ()
+    """What the result does not cover."""
+
+
+class Account(NamedTuple):
+    """What has happened in a cluster, and what it is doing now. See `diagnosis/account.py`."""
+
+    incident: Incident | None = None
+    """The incident behind the first cause that has one, or else the main one of `history`."""
+    history: History | None = None
+    recent: str = ""
+    """A line about an incident that no finding describes."""
+    headline: str = ""
+    """A line about the running transition, or about a node that was lost a moment ago."""
+    lost: tuple[str, ...] = ()
+    """The lost nodes that the headline is about."""
+    moves: tuple[ClusterAction, ...] = ()
+    """The actions on services that are under way or planned."""

@@ -1,0 +1,113 @@
+"""Makes unified diffs without secrets, in linear time. difflib alone takes minutes for thousands of similar
+changes."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from difflib import Match, SequenceMatcher
+
+from hadoctor.model.redaction import NearbySecrets, shown_bytes
+from hadoctor.source import Source, decode_for_display
+
+WINDOW_LINES = 150
+"""The number of lines that are compared at once, if the text can be cut there."""
+
+
+def masked_diff(
+    before: bytes, after: bytes, old_name: str, new_name: str, context: int = 3
+) -> list[str]:
+    """Returns a unified diff without secrets."""
+    hunks = list(unified_hunks(*_lines_to_show(before, after, old_name), context))
+    lines = [line for hunk in hunks for line in hunk.split("\n")]
+    return [f"--- {old_name}", f"+++ {new_name}", *lines] if lines else []
+
+
+def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], list[str]]:
+    """Returns the lines of both texts, with secrets masked.
+
+    A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
+    # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
+    old, new = (
+        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
+    )
+    secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
+    masked = [
+        decode_for_display(shown_bytes(source, 0, len(source.data))).split("\n")
+        for source in (old, new)
+    ]
+    unchanged = set(masked[0]).intersection(masked[1])
+
+    def lines(data: bytes, stripped: Source, masked_lines: list[str]) -> list[str]:
+        """Returns the lines of one text. A line without a secret keeps its original bytes."""
+        result = []
+        for raw, bare, hidden in zip(
+            decode_for_display(data).split("\n"),
+            decode_for_display(stripped.data).split("\n"),
+            masked_lines,
+            strict=True,
+        ):
+            # A line that differs between the texts may have a secret that was only recognised in the other.
+            line = (
+                hidden
+                if hidden in unchanged
+                else secrets[0].mask_copied_text(secrets[1].mask_copied_text(hidden))
+            )
+            result.append(raw if line == bare else line)
+        *ended, last = result
+        return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
+
+    return lines(before, old, masked[0]), lines(after, new, masked[1])
+
+
+def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator[str]:
+    """Yields the lines of all hunks of a unified diff, without the file header."""
+    for hunk in _WindowedMatcher(before, after).get_grouped_opcodes(context):
+        # An opcode is (tag, start in `before`, end in `before`, start in `after`, end in `after`).
+        yield f"@@ -{_format_range(hunk[0][1], hunk[-1][2])} +{_format_range(hunk[0][3], hunk[-1][4])} @@"
+        for tag, i, i_end, j, j_end in hunk:
+            yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
+            if tag != "equal":
+                yield from ("+" + line for line in after[j:j_end])
+
+
+def _format_range(start: int, end: int) -> str:
+    """Returns a range of lines as a hunk header writes it: `first,count`, counted from 1. A single line has
+    no count, and an empty range names the line before it."""
+    return str(end) if end - start == 1 else f"{min(start + 1, end)},{end - start}"
+
+
+class _WindowedMatcher(SequenceMatcher[str]):
+    """A SequenceMatcher that compares long texts window by window."""
+
+    def __init__(self, before: list[str], after: list[str]) -> None:
+        super().__init__(None, [], [])
+        self.before, self.after = before, after
+
+    def get_matching_blocks(self) -> list[Match]:
+        blocks = [Match(0, 0, 0)]
+        i = j = 0
+        for i_end, j_end in self._window_ends():
+            window = SequenceMatcher(None, self.before[i:i_end], self.after[j:j_end])
+            # difflib ends each list with a block of size 0. Blocks that touch across a window's end are
+            # joined.
+            for before_index, after_index, size in window.get_matching_blocks()[:-1]:
+                last = blocks[-1]
+                if (last.a + last.size, last.b + last.size) == (i + before_index, j + after_index):
+                    blocks[-1] = last._replace(size=last.size + size)
+                else:
+                    blocks.append(Match(i + before_index, j + after_index, size))
+            i, j = i_end, j_end
+        return [*blocks, Match(i, j, 0)]
+
+    def _window_ends(self) -> Iterator[tuple[int, int]]:
+        """Yields the indexes in both texts at which windows end: at lines that occur once in each text."""
+        counts = Counter(self.before + self.after)
+        index_in_after = {line: j for j, line in enumerate(self.after) if counts[line] == 2}
+        last = (0, 0)
+        for i, line in enumerate(self.before):
+            if i >= last[0] + WINDOW_LINES and index_in_after.get(line, -1) > last[1]:
+                last = (i, index_in_after[line])
+                yield last
+        yield len(self.before), len(self.after)

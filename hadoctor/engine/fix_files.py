@@ -1,0 +1,195 @@
+"""Decides which inputs of a check may be fixed, fixes them, and replaces their files."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.collect.inputs.folders import is_local_conf
+from hadoctor.collect.inputs.language import is_template
+from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.engine.fix import (
+    Confirm,
+    Fixed,
+    fix,
+    fixable_findings,
+    make_checker,
+    without_unused_suppressions,
+)
+from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.subject import Input, Subject, allow_no_edit, mark_uncounted, split_uncounted
+from hadoctor.finding import Applicability
+from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.files import ChangedError, deferred_signals, replace
+
+
+class FixOptions(NamedTuple):
+    """Which fixes are applied, and whether they are written."""
+
+    allow_unsafe: bool
+    preview: bool
+    confirm: Confirm | None
+
+    @property
+    def applicabilities(self) -> frozenset[Applicability]:
+        if self.allow_unsafe:
+            return frozenset({Applicability.SAFE, Applicability.UNSAFE})
+        return frozenset({Applicability.SAFE})
+
+
+class Preview(NamedTuple):
+    """What the fixes would change in a file."""
+
+    path: str
+    before: bytes
+    after: bytes
+
+
+TextWriter = Callable[[str, bytes, bytes, str], bool]
+"""A function that stores a fixed text. It takes the path, the old text, the new text and its language, and
+returns whether it has written the text."""
+
+
+class Fixer:
+    """Applies fixes to subjects (inputs with their facts), and records what it has done."""
+
+    def __init__(
+        self, rules: RuleSelection, targets: Targets, settings: Settings, options: FixOptions
+    ) -> None:
+        self.rules = rules
+        self.targets = targets
+        self.settings = settings
+        self.options = options
+        self.changed_kinds: list[str] = []
+        """The kind of each text that was changed, or would be in a preview."""
+        self.failures: list[str] = []
+        """A message for each file whose fixes could not be written."""
+        self.log: list[str | Preview] = []
+        """The previews, and notes such as why a fix was not applied."""
+        self.stdin_text: bytes | None = None
+        """The text from standard input, fixed or as it was."""
+
+    def fix_files(self, subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
+        """Fixes the subjects, writes the fixes to their files, and yields each subject as it is
+        afterwards."""
+        for subject in subjects:
+            yield self._fix_subject(subject, self._write)
+
+    def fix_stdin(
+        self, subjects: Iterable[Subject | Input], data: bytes
+    ) -> Iterator[Subject | Input]:
+        """Fixes the subjects from standard input and yields them. The fixed text is kept in `stdin_text`."""
+        self.stdin_text = data
+        for subject in subjects:
+            yield self._fix_subject(subject, self._keep_stdin_text)
+
+    def _fix_subject(self, subject: Subject | Input, write: TextWriter) -> Subject | Input:
+        """Applies the fixes to one subject, stores them with `write`, and returns the subject as it is
+        afterwards."""
+        if isinstance(subject, Input) or subject.source is None or subject.saved_facts_path:
+            return subject
+        # A file whose findings do not affect the exit code, such as a document in a folder, is not fixed.
+        if not any(split_uncounted([subject], [])):
+            return subject
+        path, kind = subject.source.name, subject.input.kind
+        # `original_bytes` is set only for a damaged file, whose `source` is the restored text.
+        data = subject.original_bytes or subject.source.file.data
+        if subject.allows_edit is allow_no_edit:
+            self.log.append(
+                f"{path}: not fixed: compressed files and files in another"
+                " encoding are never changed, nor is pasted output, an excerpt"
+                " or a file that a script fills in"
+            )
+            return subject
+        fixed = self._fix_text(subject, path, data)
+        self.log += self._why_not_fixed(path, fixed)
+        if fixed.data == data:
+            return subject
+        if self.options.preview:
+            self.log.append(Preview(path, data, fixed.data))
+            self.changed_kinds.append(kind)
+            return subject
+        if _precedes_upgrade(path, self.targets):
+            self.failures.append(
+                f"{path}: not fixed: the corosync of this machine may not start with the"
+                " result; convert a copy, and install it during the upgrade"
+            )
+            return subject
+        if not write(path, data, fixed.data, "template" if is_template(path) else kind):
+            return subject
+        after = from_bytes(
+            path, fixed.data, self.targets, subject.companion_folder, kind, subject.search_root
+        )
+        return mark_uncounted(after, subject.uncounted_notations)
+
+    def _fix_text(self, subject: Subject, path: str, data: bytes) -> Fixed:
+        check = make_checker(
+            path,
+            self.rules,
+            self.targets,
+            subject.companion_folder,
+            subject.input.kind,
+            self.settings,
+            subject.uncounted_notations,
+            subject.search_root,
+        )
+        fixed = fix(data, check, self.options.applicabilities, self.options.confirm)
+        # Removing a suppression comment that hides nothing is an unsafe fix, as the comment may be needed for
+        # another release or platform. It is not done with --ask or --fixable, or in a file that allows only
+        # some edits, such as a script.
+        if self.options.allow_unsafe and not (
+            self.options.confirm or self.settings.fixable or subject.allows_edit
+        ):
+            fixed = without_unused_suppressions(fixed, check)
+        return fixed
+
+    def _why_not_fixed(self, path: str, fixed: Fixed) -> Iterator[str]:
+        for dropped in fixed.dropped:
+            title = dropped.finding.fix and dropped.finding.fix.title
+            yield f"{path}: {dropped.code}: not fixed: '{title}' would not help, or cause a new error"
+        # While corosync cannot read some line, `fix` holds back the fixes that remove lines. They are
+        # recognised here as the fixes that are still open, but were neither dropped nor declined.
+        still_open = fixable_findings(fixed.report, self.options.applicabilities)
+        held_back = {reported.code for reported in still_open}
+        held_back -= {dropped.code for dropped in fixed.dropped}
+        if held_back and not self.options.confirm:
+            yield (
+                f"{path}: {', '.join(sorted(held_back))}: not fixed: no lines are removed"
+                " until corosync can read all others"
+            )
+
+    def _write(self, path: str, before: bytes, after: bytes, kind: str) -> bool:
+        """Replaces the file if it still has the content `before`, and returns whether that has worked."""
+        try:
+            # Even if a signal arrives, a file that was written is counted.
+            with deferred_signals():
+                other_hard_links = replace(path, after, before)
+                self.changed_kinds.append(kind)
+        except ChangedError:
+            self.failures.append(f"{path}: changed by somebody else since it was read; not fixed")
+            return False
+        except OSError as error:
+            self.failures.append(f"{path}: cannot be replaced: {error.strerror or error}")
+            return False
+        if other_hard_links:
+            noun = "name" if other_hard_links == 1 else "names"
+            self.log.append(
+                f"{path}: the file has {other_hard_links} other {noun}, with the old text"
+            )
+        return True
+
+    def _keep_stdin_text(self, _path: str, _before: bytes, after: bytes, kind: str) -> bool:
+        self.stdin_text = after
+        self.changed_kinds.append(kind)
+        return True
+
+
+def _precedes_upgrade(path: str, targets: Targets) -> bool:
+    """Returns whether `path` is this machine's own corosync.conf, and --target names a distribution whose
+    corosync is not known to be installed yet. The running release may then reject the fixed file."""
+    if not targets.distribution or not is_local_conf(path):
+        return False
+    installed = with_installed(DEFAULTS).corosync
+    return installed.origin != "installed" or installed.name != targets.corosync.name

@@ -1,0 +1,46 @@
+"""Drops the findings that the settings ignore, or that do not hold in an excerpt or between alternative
+steps."""
+
+from __future__ import annotations
+
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.groups import Group
+from hadoctor.facts.subject import COROSYNC, Subject
+from hadoctor.finding import Reach, Reported, Severity
+from hadoctor.source import Span
+from hadoctor.syntax.derived import origin
+
+_CONTRADICTION_RULES = (
+    "CON005 FEN012 FEN015 FEN044 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
+)
+
+
+def without_ignored(findings: list[Reported], group: Group, settings: Settings) -> list[Reported]:
+    for member in group.members:
+        if member.excerpt or member.ignored_rules or member.alternatives:
+            findings = [reported for reported in findings if _applies_to(reported, member)]
+    return [reported for reported in findings if not settings.ignores(reported)]
+
+
+def _applies_to(reported: Reported, subject: Subject) -> bool:
+    """Returns whether a finding holds although its input is an excerpt or has alternatives."""
+    code, finding = reported.code, reported.finding
+    # The missing lines of crm text or a CIB may be all that makes a program reject the rest.
+    needs_rest = finding.reach is Reach.FILE if subject.scope == COROSYNC else finding.blocks
+    is_complete = code in subject.complete_for and finding.severity is not Severity.WARNING
+    if code in subject.ignored_rules or (subject.excerpt and needs_rest and not is_complete):
+        return False
+    if not (alternatives := subject.alternatives):
+        return True
+
+    def step_at(at: Span) -> Span | None:
+        same_file = (step for step in alternatives if step.source.name == at.source.name)
+        return next((step for step in same_file if step.start <= at.start < step.end), None)
+
+    steps = [step_at(origin(at)) for at in (finding.at, *(note.at for note in finding.notes))]
+    conditions = [alternatives[step] if step else () for step in steps]
+    # Each file of a role reports its own findings, and cannot rely on a conditional step of another.
+    for number, step in enumerate(steps):
+        if step and step.source.name != subject.input.path and (not number or conditions[number]):
+            return False
+    return code not in _CONTRADICTION_RULES or len(set(conditions)) == 1

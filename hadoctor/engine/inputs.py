@@ -1,0 +1,94 @@
+"""Reads the files, folders and standard input that `check` is given."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.collect.inputs.files import is_companion, maybe_pasted, subjects, subjects_in_text
+from hadoctor.collect.inputs.folders import SearchOptions, Unread
+from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
+from hadoctor.facts.subject import Input, Subject, unique_files
+from hadoctor.target import Targets
+
+if TYPE_CHECKING:
+    from hadoctor.engine.fix_files import Fixer
+
+
+class Inputs(NamedTuple):
+    """Everything that was read for one check."""
+
+    items: tuple[Subject | Input, ...]
+    given_names: tuple[str, ...]
+    """The files and folders that were asked for, and the names of texts."""
+    unread: tuple[Unread, ...] = ()
+    has_folder: bool = False
+
+    def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
+        return self._replace(
+            items=(*self.items, *subjects_in_text(name, data, targets)),
+            given_names=(*self.given_names, name),
+        )
+
+
+def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str]) -> Inputs:
+    """Reads files and folders for another program, each exactly as it is given."""
+    unread: list[Unread] = []
+    search = SearchOptions(counted_kinds=counted_kinds, named_paths=paths)
+    items = tuple(subjects(paths, targets, unread, search))
+    return Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
+
+
+def read_arguments(
+    paths: Sequence[str],
+    targets: Targets,
+    counted_kinds: Collection[str],
+    *,
+    stdin_name: str,
+    is_pre_commit_hook: bool,
+    fixer: Fixer | None,
+    tell: Callable[[str], None],
+) -> Inputs:
+    """Reads the paths of a command line, in which `-` is standard input.
+
+    A shell's wildcards may name a file twice, or one that belongs to a configuration, such as `hosts`: these
+    are skipped. Of pasted text only the configurations are read, and `tell` gets a note about the rest.
+    `fixer` fixes each input before the next one is read."""
+
+    def without_prose(item: Subject | Input, stdin: bytes | None = None) -> Subject | Input:
+        if text := maybe_pasted(item, stdin):
+            from hadoctor.collect.pasted.excerpts import config_to_check
+
+            item, note = config_to_check(
+                item, text.data, text.name if stdin is None else "-", targets
+            )
+            if note:
+                tell(note)
+        return item
+
+    def in_stdin(data: bytes) -> Iterator[Subject | Input]:
+        if len(data) > SIZE_MAX:
+            yield Input(stdin_name, "unknown", too_many_bytes(data))
+        else:
+            for item in subjects_in_text(stdin_name, data, targets):
+                yield without_prose(item, data)
+
+    items: list[Subject | Input] = []
+    unread: list[Unread] = []
+    seen: set[str] = set()
+    search = SearchOptions(is_pre_commit_hook, counted_kinds, () if is_pre_commit_hook else paths)
+    for number, path in enumerate(paths):
+        if is_companion(path, paths):
+            continue
+        if path != "-":
+            in_path = map(
+                without_prose, unique_files(subjects([path], targets, unread, search), seen)
+            )
+            items += fixer.fix_files(in_path) if fixer else in_path
+        # Standard input can be read only once, even if `-` is given twice.
+        elif path not in paths[:number]:
+            data = read_stdin()
+            items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
+    names = tuple(stdin_name if path == "-" else path for path in paths)
+    return Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)))

@@ -1,0 +1,179 @@
+"""Turns inputs into a report: the steps before and after the rules, in their order."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor import __version__
+from hadoctor.collect.inputs.language import CONF, NOTATIONS
+from hadoctor.engine.corosync_2 import read_for_their_releases
+from hadoctor.engine.duplicates import deduplicate
+from hadoctor.engine.readings import run_on_readings
+from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.results import ClusterFiles, Report
+from hadoctor.engine.run import Results, RuleRunner
+from hadoctor.engine.settings import Settings
+from hadoctor.engine.suppressions import Suppressions
+from hadoctor.engine.uncertain_inputs import Weigher, release_notices
+from hadoctor.facts import Facts
+from hadoctor.facts.groups import Group, group_subjects
+from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.node.gaps import Unseen, unexamined_parts
+from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, Template, with_parts
+from hadoctor.finding import Reported
+from hadoctor.target import DEFAULTS, Target, Targets
+
+if TYPE_CHECKING:
+    from hadoctor.collect.remote.route import SshRoute
+
+FindingsListener = Callable[[list[Reported]], None]
+
+
+def run(
+    inputs: Iterable[Subject | Input],
+    rules: RuleSelection,
+    targets: Targets = DEFAULTS,
+    settings: Settings = Settings(),  # noqa: B008 an immutable value
+    *,
+    per_node: bool = False,
+    on_final_findings: FindingsListener | None = None,
+    routes: Mapping[str, SshRoute] | None = None,
+    why_arguments: tuple[str, ...] | None = None,
+) -> Report:
+    """Checks all inputs.
+
+    `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
+    several nodes share is reported once for each of them. `on_final_findings` is called with findings as
+    soon as they are final; the report has them too. For `routes` and `why_arguments`, see `with_reasons`."""
+    items = tuple(with_parts(inputs))
+    subjects = tuple(item for item in items if isinstance(item, Subject))
+    has_nodes = any(subject.scope == NODE for subject in subjects)
+
+    subjects = read_for_their_releases(subjects, targets)
+    if has_nodes:
+        from hadoctor.engine.scheduler_reasons import with_reasons
+        from hadoctor.engine.takeovers import with_takeovers
+
+        subjects = with_reasons(subjects, routes or {}, why_arguments)
+        subjects = with_takeovers(subjects, routes or {})
+
+    runner = RuleRunner(rules, settings, subjects)
+    suppressions = Suppressions(subjects, runner.answer_cache)
+    checked = _check_groups(subjects, runner, targets, suppressions, on_final_findings)
+    groups, results = checked.groups, checked.results
+
+    findings, health = results.findings, None
+    if has_nodes:
+        from hadoctor.engine.invariants import health_of, without_explained_breaches
+
+        health = health_of(groups)
+        findings = without_explained_breaches(results, groups, settings, one_cluster=per_node)
+    findings = deduplicate(findings, () if per_node else _node_prefixes_by_cluster(groups))
+    filtered = suppressions.apply(
+        findings, _template_paths(subjects) | checked.paths_for_other_release
+    )
+
+    releases = tuple(sorted(set(_releases(subjects, targets))))
+    return Report(
+        version=__version__,
+        targets=_common_targets(subjects, targets)._replace(**dict(releases)),
+        inputs=(
+            *dict.fromkeys(item.input if isinstance(item, Subject) else item for item in items),
+            *checked.duplicate_inputs,
+            *rules.unloadable_site_rules,
+            *results.first_error_by_site_rule.values(),
+        ),
+        findings=tuple(filtered.remaining),
+        skipped=tuple(results.skipped),
+        broken=tuple(results.broken),
+        passed=results.passed_count,
+        suppressed=filtered.suppressed_count,
+        unused=tuple(filtered.unused),
+        checked=frozenset(results.completed_codes),
+        clusters=_cluster_files(groups),
+        unseen=tuple(_unexamined_parts(subjects)),
+        releases=releases,
+        health=health,
+    )
+
+
+class _CheckedGroups(NamedTuple):
+    groups: list[Group]
+    results: Results
+    duplicate_inputs: list[Input]
+    paths_for_other_release: set[str]
+
+
+def _check_groups(
+    subjects: Sequence[Subject],
+    runner: RuleRunner,
+    targets: Targets,
+    suppressions: Suppressions,
+    on_final_findings: FindingsListener | None,
+) -> _CheckedGroups:
+    """Runs the rules and weighs their findings group by group, so that the first ones can be printed
+    early."""
+    weigher = Weigher(subjects, runner.rules, targets, runner.settings)
+    total, groups, duplicate_inputs, for_other_release = Results(), [], [], []
+    for group in group_subjects(subjects, runner.settings.platform):
+        if isinstance(group, Input):
+            duplicate_inputs.append(group)
+            continue
+        results = run_on_readings(runner, group)
+        results.findings, accepted = weigher.weigh(results.findings, group)
+        if on_final_findings and _has_final_findings(group):
+            on_final_findings(suppressions.remaining(deduplicate(results.findings, ())))
+        groups.append(group)
+        total.add(results)
+        for_other_release += accepted
+    total.findings += release_notices(for_other_release)
+    paths = {reported.finding.at.source.name for reported in for_other_release}
+    return _CheckedGroups(groups, total, duplicate_inputs, paths)
+
+
+def _has_final_findings(group: Group) -> bool:
+    """Returns whether no later step merges or drops the findings of a group. Those of a saved node may be
+    merged with those of others, and a node's broken invariant may be explained by a later finding."""
+    return group.scope != NODE and not any(member.saved_facts_path for member in group.members)
+
+
+def _node_prefixes_by_cluster(groups: Iterable[Group]) -> list[list[str]]:
+    return [[member.prefix for member in group.members] for group in groups if group.scope == PEERS]
+
+
+def _template_paths(subjects: Iterable[Subject]) -> set[str]:
+    return {
+        subject.input.path
+        for subject in subjects
+        if isinstance(subject.facts.get(Template), Template)
+    }
+
+
+def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple[str, Target]]:
+    for subject in subjects:
+        for program in NOTATIONS.get(subject.input.kind, NOTATIONS[CONF]).programs:
+            yield program, getattr(subject.targets or targets, program)
+
+
+def _common_targets(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
+    """Returns the targets that all subjects share, otherwise `targets`."""
+    distinct = {subject.targets or targets for subject in subjects}
+    return distinct.pop() if len(distinct) == 1 else targets
+
+
+def _unexamined_parts(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
+    for subject in subjects:
+        if subject.scope == NODE:
+            yield from unexamined_parts(subject.input.path, subject.facts)
+
+
+def _cluster_files(groups: Iterable[Group]) -> tuple[ClusterFiles, ...]:
+    for group in groups:
+        if group.scope == FLEET and isinstance(group.facts, Facts):
+            fleet = group.facts.get(Fleet)
+            if isinstance(fleet, Fleet):
+                return tuple(
+                    ClusterFiles(cluster.name, cluster.paths) for cluster in fleet.clusters
+                )
+    return ()

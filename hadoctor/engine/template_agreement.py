@@ -1,0 +1,201 @@
+"""Keeps the findings about a template that hold for any values of its placeholders."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import accumulate
+
+from hadoctor.engine.results import Skipped
+from hadoctor.facts.subject import Reading, Template
+from hadoctor.finding import Blocks, Finding, Fix, Note, Reach, Reported, guided
+from hadoctor.source import Span
+from hadoctor.syntax.derived import origin
+
+
+class _Ranges:
+    """Ranges of offsets, with a fast test for overlap."""
+
+    def __init__(self, ranges: Iterable[tuple[int, int]]) -> None:
+        ordered = sorted(ranges)
+        self._starts = [start for start, _ in ordered]
+        self._max_ends = list(accumulate((end for _, end in ordered), max))
+        """For each range, the largest end among it and all ranges that start before it."""
+
+    def overlaps(self, start: int, end: int) -> bool:
+        """Returns whether any range overlaps this one. An empty range counts as the one offset `start`."""
+        number = bisect_left(self._starts, max(end, start + 1))
+        return number > 0 and self._max_ends[number - 1] > start
+
+
+class Agreement:
+    """Compares what the rules say about each reading of a template."""
+
+    def __init__(self, template: Template) -> None:
+        self._template = template
+        self._placeholders = _Ranges(template.unknown)
+        self._dependent_statements = _Ranges(template.dependent_ranges)
+        self._variable_names = _Ranges(template.names)
+        self._branches_by_reading = [_Ranges(reading.included) for reading in template.readings]
+
+    def findings(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
+        """Yields the findings that the readings agree on. `per_reading` has the findings of each
+        reading."""
+        by_key: dict[object, dict[int, Reported]] = {}
+        for number, reading in enumerate(self._template.readings):
+            for reported in per_reading[number]:
+                if self._is_independent(reported, reading):
+                    named = reported._replace(
+                        finding=_restore_placeholders(reported.finding, reading)
+                    )
+                    key = (
+                        reported.code,
+                        reported.severity,
+                        origin(reported.finding.at),
+                        named.finding.message,
+                    )
+                    by_key.setdefault(key, {}).setdefault(number, named)
+        for versions in by_key.values():
+            number, first = next(iter(versions.items()))
+            if self._is_agreed(first.finding.at, number, set(versions)):
+                finding = _common_finding([reported.finding for reported in versions.values()])
+                # If only the rendered text is ever loaded, nothing in the template itself blocks a program.
+                blocks = None if self._template.rendered else finding.blocks
+                yield first._replace(finding=finding._replace(blocks=blocks))
+
+    def placeholder_finding(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
+        """Returns the finding about the placeholders, marked with what they block if the text is used as it
+        is.
+
+        `literal` has the findings for the text as it is."""
+        findings = (item.finding for item in literal)
+        blocks = {
+            finding.blocks
+            for finding in findings
+            if self._dependent_statements.overlaps(*finding.at[1:])
+            or self._variable_names.overlaps(*finding.at[1:])
+        }
+        first = next((block for block in Blocks if block in blocks), reported.finding.blocks)
+        return reported._replace(finding=reported.finding._replace(blocks=first))
+
+    def skipped(self, per_reading: Sequence[Iterable[Skipped]]) -> list[Skipped]:
+        """Returns the checks that every reading has skipped."""
+        first, *others = [dict.fromkeys(skips) for skips in per_reading] or [{}]
+        return [skip for skip in first if all(skip in other for other in others)]
+
+    def _is_agreed(self, at: Span, number: int, reporting: set[int]) -> bool:
+        """Returns whether several readings report a finding, including all that contain its place.
+
+        `at` is its span in the reading `number`. `reporting` has the numbers of the readings that report
+        it."""
+        place = self._template.readings[number].place(at)
+        needed = {
+            index
+            for index, included in enumerate(self._branches_by_reading)
+            if place is None or included.overlaps(place.start, place.start)
+        }
+        return len(reporting) > 1 and needed <= reporting
+
+    def _is_independent(self, reported: Reported, reading: Reading) -> bool:
+        """Returns whether a finding is independent of the placeholders."""
+        # `reach` says how much of the text the rule has to see to be sure of its finding.
+        reach = reported.finding.reach
+        # Whether a program rejects a statement may depend on the spelling of names, and on other statements.
+        is_about_relations = reach is Reach.REPORTED_STATEMENTS and not reported.finding.blocks
+        if self._template.incomplete and reach > Reach.STATEMENT and not is_about_relations:
+            return False
+        at, notes = (
+            reading.place(reported.finding.at),
+            [reading.place(note.at) for note in reported.finding.notes],
+        )
+        if at is None:
+            return True
+        # `upgrade` marks a finding that only applies to corosync 3. It does not count inside a condition on
+        # the version.
+        if reported.upgrade and any(
+            "version" in condition for condition in self._conditions_at(at)
+        ):
+            return False  # The author keeps these lines for corosync 2.
+        if reach is Reach.WORD:
+            return not any(
+                part.overlaps(at.start, at.start)
+                for part in (self._placeholders, self._variable_names)
+            )
+        conditions = self._conditions_at(at)
+        for note, place in zip(reported.finding.notes, notes, strict=True):
+            # The finding is dropped if a note is under other conditions, which may exclude those of the
+            # finding. It is also dropped if the note is the same line in another round of a loop, as a
+            # condition may keep that line to one round.
+            repeated = (
+                place and _contains(place, at) and not _contains(note.at, reported.finding.at)
+            )
+            if place and (repeated or not self._conditions_at(place).items() <= conditions.items()):
+                return False
+        unknown = [self._dependent_statements, self._placeholders]
+        # How statements relate to each other does not depend on the spelling of their names.
+        if not is_about_relations:
+            unknown.append(self._variable_names)
+        places = [(place.start, place.end) for place in (at, *notes) if place]
+        return not any(part.overlaps(*place) for part in unknown for place in places)
+
+    def _conditions_at(self, at: Span) -> dict[str, bool]:
+        """Returns the conditions under which a span is part of the text."""
+        branches = self._template.branches
+        following = bisect_right(branches, at.start, key=lambda branch: branch[0])
+        _, conditions = branches[max(0, following - 1)]
+        return conditions
+
+
+def _contains(outer: Span, inner: Span) -> bool:
+    return outer.start <= inner.start and inner.end <= outer.end
+
+
+def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
+    """Returns the finding with the placeholders instead of their stand-in names."""
+
+    def restore(text: str) -> str:
+        # `collect/inputs/templates/placeholders.py` makes up these names, such as `zqa1z`.
+        return re.sub(r"zq[a-z]\d+z", lambda word: reading.names.get(word[0], word[0]), text)
+
+    return finding._replace(
+        message=restore(finding.message),
+        why=restore(finding.why),
+        notes=tuple(Note(note.at, restore(note.text)) for note in finding.notes),
+        fix=finding.fix and finding.fix._replace(title=restore(finding.fix.title)),
+        about=tuple(thing._replace(name=restore(thing.name)) for thing in finding.about),
+    )
+
+
+def _common_finding(versions: list[Finding]) -> Finding:
+    """Returns the finding without what differs from reading to reading, as that comes from a stand-in
+    value."""
+    first = versions[0]
+
+    def alike(field: str) -> bool:
+        return all(getattr(version, field) == getattr(first, field) for version in versions)
+
+    notes = [{(origin(note.at), note.text) for note in version.notes} for version in versions]
+    kept = {(origin(note.at), note.text): note for note in first.notes}
+    return first._replace(
+        why=first.why if alike("why") else "",
+        blocks=first.blocks if alike("blocks") else None,
+        data=first.data if alike("data") else None,
+        about=tuple(
+            thing for thing in first.about if all(thing in version.about for version in versions)
+        ),
+        notes=tuple(note for key, note in kept.items() if all(key in keys for keys in notes)),
+        fix=_common_fix([version.fix for version in versions]),
+    )
+
+
+def _common_fix(fixes: list[Fix | None]) -> Fix | None:
+    """Returns the fix that all readings share, or None.
+
+    Only replacements are applied: the author must decide where new text belongs in a template."""
+    first = fixes[0]
+    if first is None or any(fix is None or fix.title != first.title for fix in fixes):
+        return None
+    edits = {tuple((origin(edit.span), edit.text) for edit in fix.edits) for fix in fixes if fix}
+    replaces = all(edit.span.text for edit in first.edits)
+    return first if replaces and len(edits) == 1 else guided(first.title)

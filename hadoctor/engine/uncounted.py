@@ -1,0 +1,75 @@
+"""Adds the results for uncounted files, whose findings do not affect the exit code: see
+`collect/inputs/folders.py`. They get a run of their own, so that they cannot change the result for any other
+file."""
+
+from __future__ import annotations
+
+from hadoctor.engine.results import Report, Skipped
+from hadoctor.finding import Reported, Severity
+
+
+def with_uncounted(report: Report, uncounted: Report) -> Report:
+    """Returns the report on the counted files, together with that on the uncounted ones."""
+    failed = (
+        Skipped(broken.code, broken.name, f"the rule failed: {broken.error}", broken.input)
+        for broken in uncounted.broken
+    )
+    # The configurations in one file can be split between both runs, which then see the same comments. Such
+    # a comment is only unused if it is unused in both.
+    places = {(comment.at.source.name, comment.at.line) for comment in uncounted.unused}
+    shared_paths = {item.path for item in report.inputs} & {item.path for item in uncounted.inputs}
+    unused = (
+        *(
+            comment
+            for comment in report.unused
+            if comment.at.source.name not in shared_paths
+            or (comment.at.source.name, comment.at.line) in places
+        ),
+        *(comment for comment in uncounted.unused if comment.at.source.name not in shared_paths),
+    )
+    return report._replace(
+        uncounted=uncounted._replace(
+            inputs=tuple(item for item in uncounted.inputs if not item.error)
+        ),
+        skipped=(
+            *report.skipped,
+            # `cut_off` marks a rule that had too many findings to list them all. That can fail a run,
+            # so the mark is removed for files that do not affect the exit code.
+            *(skipped._replace(cut_off=None) for skipped in uncounted.skipped),
+            *failed,
+        ),
+        suppressed=report.suppressed + uncounted.suppressed,
+        unused=unused,
+    )
+
+
+def with_all_errors_counted(report: Report) -> Report:
+    """Returns the report of a hook, in which errors count in every file. The other findings of uncounted
+    files stay apart. These include the errors that are not certain, as a search lowers them to warnings."""
+
+    def is_certain(reported: Reported) -> bool:
+        # A template may have the name of the file that it becomes. Its tags are then reported as not filled
+        # in, although a tool probably fills them in.
+        source, start, _ = reported.finding.at
+        is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
+        return reported.severity is Severity.ERROR and not is_tag
+
+    if (uncounted := report.uncounted) is None:
+        return report
+    errors = tuple(filter(is_certain, uncounted.findings))
+    others = tuple(reported for reported in uncounted.findings if not is_certain(reported))
+    with_errors, with_others = (
+        {reported.finding.at.source.name for reported in findings} for findings in (errors, others)
+    )
+    still_uncounted = with_others - with_errors
+    inputs = tuple(item for item in uncounted.inputs if item.path in with_others)
+    return report._replace(
+        findings=(*report.findings, *errors),
+        inputs=(
+            *report.inputs,
+            *(item for item in uncounted.inputs if item.path not in still_uncounted),
+        ),
+        releases=tuple(dict.fromkeys((*report.releases, *uncounted.releases))),
+        targets=report.targets if report.inputs else uncounted.targets,
+        uncounted=uncounted._replace(findings=others, inputs=inputs) if others else None,
+    )
