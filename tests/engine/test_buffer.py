@@ -21,8 +21,8 @@ def test_an_unsaved_text_is_checked_like_its_file(tmp_path):
     command = [sys.executable, "-m", "hadoctor", "check", "--format", "json", file]
     saved = json.loads(subprocess.run(command, capture_output=True).stdout)["findings"]
     assert saved
-    assert [(one.code, one.severity.word) for one in report.findings] == [
-        (one["code"], one["severity"]) for one in saved
+    assert [(found.code, found.severity.word) for found in report.findings] == [
+        (found["code"], found["severity"]) for found in saved
     ]
 
 

@@ -82,12 +82,13 @@ def test_lines_that_a_fix_does_not_touch_stay(data: bytes) -> None:
         assert reported.finding.fix
         edits = reported.finding.fix.edits
         untouched, at = [], 0
-        for line in data.splitlines(keepends=True) if b"\r" not in data else ():
-            begin, at = at, at + len(line)
-            # Deleting a line end pulls the next line up.
-            pulled = any(e.span.end == begin and e.span.start < begin for e in edits)
-            if not pulled and not any(e.span.start < at and begin < e.span.end for e in edits):
-                untouched.append(line.rstrip(b"\n"))
+        if b"\r" not in data:
+            for line in data.splitlines(keepends=True):
+                begin, at = at, at + len(line)
+                # Deleting a line end pulls the next line up.
+                pulled = any(e.span.end == begin and e.span.start < begin for e in edits)
+                if not pulled and not any(e.span.start < at and begin < e.span.end for e in edits):
+                    untouched.append(line.rstrip(b"\n"))
         after = iter(apply(data, list(edits)).split(b"\n"))
         assert all(line in after for line in untouched), reported
 
