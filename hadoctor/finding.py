@@ -115,6 +115,13 @@ class Note(NamedTuple):
     text: str
 
 
+class Occurrence(Note):
+    """A note on a further place that has the same defect.
+
+    A finding with more of these than a baseline has recorded is new; other notes do not count. A place that
+    adds a thing to `Finding.about` needs no such note, as the baseline also records those things."""
+
+
 class Finding(NamedTuple):
     """One defect. `message` names the defect and the conflicting facts, in lower case.
 

@@ -83,6 +83,7 @@ SHAPES = {
     "9e0c8af": "released/python.json",
     "5dcbf26": "released/5dcbf26/python.json",
     "ad235615": "released/ad235615/python.json",
+    "e9fa5d6a": "released/e9fa5d6a/python.json",
     "next": "python.json",
 }
 """What `api_shape` has printed for each release, below fixtures/."""

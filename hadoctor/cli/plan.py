@@ -44,7 +44,7 @@ from hadoctor.collect.inputs.language import (
     too_many_bytes,
 )
 from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
-from hadoctor.engine.baseline import finding_objects, fingerprint
+from hadoctor.engine.fingerprint import finding_objects, fingerprint
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.suppressions import apply_suppressions, find_suppressions
 from hadoctor.facts import Unknown

@@ -13,13 +13,8 @@ import typer
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile, complete_codes
 from hadoctor.engine.config import Config, ConfigError, discover, load
-from hadoctor.engine.site_rules import (
-    load_rule_folders,
-    load_site_rules,
-    trust,
-    trust_list_path,
-    why_unsafe,
-)
+from hadoctor.engine.site_rules import load_rule_folders, load_site_rules
+from hadoctor.engine.site_trust import trust, trust_list_path, why_unsafe
 from hadoctor.facts.subject import Input
 from hadoctor.report.text import printable
 from hadoctor.rule import Rule
@@ -136,7 +131,7 @@ def site_rules(settings: str | None) -> list[Rule]:
 def run_tests(folder: str | None, settings: str | None) -> NoReturn:
     """Tests the site rules in a folder, or else those of the settings file, against their pages, and
     exits."""
-    from hadoctor.engine.site_rules import page_failures
+    from hadoctor.engine.site_pages import page_failures
 
     rules = (
         load_rule_folders([folder])

@@ -1,7 +1,10 @@
 """Runs the rules, and collects their findings in a `Report`. `pipeline.run` is the entry point.
 
-`registry` selects and loads the rules, and `site_rules` a team's own. `config` reads hadoctor.toml, which has
-the `settings`. `inputs` reads what is to be checked, and `buffer` an editor's unsaved text.
+`registry` selects and loads the rules. `site_rules` loads a team's own, `site_trust` decides if they may run,
+and `site_pages` tests them. `old_names` and `old_answers` keep those of earlier releases working.
+
+`config` reads hadoctor.toml, which has the `settings`.
+`inputs` reads what is to be checked, and `buffer` an editor's unsaved text.
 
 The steps of `pipeline`, in their order:
 
@@ -14,7 +17,7 @@ The steps of `pipeline`, in their order:
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 
 `diagnosis/check.py` continues with `uncounted`, `failed_actions`, `baseline_file` and `upgrade`. `outcome`
-says whether the result passes.
+says whether the result passes. `fingerprint` identifies a finding from one run to the next.
 
 `fix` applies fixes to a text, `fix_files` to the inputs of a run, and `diff` shows them. `rule_page` and
 `examples` read the pages of rules."""

@@ -8,14 +8,13 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
-from hashlib import sha256
 from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs.language import read_bytes
 from hadoctor.engine import Baselined, Report
-from hadoctor.finding import Finding, Reported
-from hadoctor.source import Evidence, Span
-from hadoctor.thing import ThingKind
+from hadoctor.engine.fingerprint import finding_objects, fingerprint, surroundings
+from hadoctor.finding import Occurrence, Reported
+from hadoctor.rule import FAMILIES
 from hadoctor.util.formats import BASELINE
 
 
@@ -39,11 +38,14 @@ class BaselineEntry(NamedTuple):
     about: list[str]
     """The objects that the finding is about, from `finding_objects`."""
     places: int
-    """The number of places that the finding points to. A finding that has spread to more places is new."""
+    """The number of places that the finding points to. Releases up to 0.3 read this instead of
+    `occurrences`."""
     fingerprint: str
     """A hash that identifies the finding, from the function `fingerprint`."""
     surroundings: str
     """A hash of the lines around the finding, from the function `surroundings`."""
+    occurrences: int
+    """The number of places that have the defect. A finding that has spread to more places is new."""
 
 
 def dump(entries: Iterable[BaselineEntry]) -> bytes:
@@ -61,7 +63,6 @@ def load(path: str) -> list[BaselineEntry]:
         raise BaselineError(f"{path}: {data.error}")
     text = data.decode(json.detect_encoding(data), "replace")
     mark = re.search(r'(?m)^[ \t{]*"format"\s*:\s*"(hadoctor-[\w-]+)"', text)
-    # A baseline in the format of a newer hadoctor is refused.
     if why := BASELINE.refusal(mark and mark[1]):
         raise BaselineError(f"{path}: {why}")
     place, problem = path, "a finding lacks a field, or has one of the wrong type"
@@ -90,9 +91,11 @@ def _json_problem(error: json.JSONDecodeError) -> str:
 
 
 def _parse_entry(fields: Mapping[str, Any]) -> BaselineEntry:
+    # Releases up to 0.3 wrote only `places`, which includes the occurrences.
+    fields = {"occurrences": fields["places"], **fields}
     entry = BaselineEntry(*(fields[name] for name in BaselineEntry._fields))
     # The types of the fields in their order, and then of each item of `about`.
-    kinds = (str, str, str, list, int, str, str, *(str for _ in entry.about))
+    kinds = (str, str, str, list, int, str, str, int, *(str for _ in entry.about))
     if not all(map(isinstance, (*entry, *entry.about), kinds)):
         raise TypeError
     return entry
@@ -110,9 +113,20 @@ def entries_of(report: Report, path: str) -> list[BaselineEntry]:
             1 + len(reported.finding.notes),
             fingerprint(reported),
             surroundings(reported.finding.at),
+            _count_occurrences(reported),
         )
         for reported in report.findings
     ]
+
+
+def _count_occurrences(reported: Reported) -> int:
+    """Counts the places that have the defect. Notes that only explain it are left out, as a later release may
+    add some."""
+    notes = reported.finding.notes
+    # A site rule need not mark its occurrences, and its notes do not change with an upgrade.
+    if not reported.code.startswith(tuple(FAMILIES)):
+        return 1 + len(notes)
+    return 1 + len(reported.copies) + sum(isinstance(note, Occurrence) for note in notes)
 
 
 def without_known(
@@ -124,13 +138,13 @@ def without_known(
     renamed = _find_renamed_files(known, current, os.path.dirname(path))
     unmatched = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
     new = dict(enumerate(current))
-    for key, fits in _MATCHING_PASSES:
+    for key, matches in _MATCHING_PASSES:
         candidates = defaultdict(list)
         for entry in unmatched:
             candidates[key(entry)].append(entry)
         for number, entry in list(new.items()):
             alike = candidates[key(entry)]
-            if match := next((old for old in alike if fits(entry, old)), None):
+            if match := next((old for old in alike if matches(entry, old)), None):
                 alike.remove(match)
                 del new[number]
         unmatched = [entry for alike in candidates.values() for entry in alike]
@@ -145,7 +159,7 @@ def without_known(
 
 
 def _has_not_spread(new: BaselineEntry, old: BaselineEntry) -> bool:
-    return new.places <= old.places
+    return new.occurrences <= old.occurrences
 
 
 def _is_partly_fixed(new: BaselineEntry, old: BaselineEntry) -> bool:
@@ -189,14 +203,16 @@ def _find_renamed_files(
             os.path.exists(os.path.join(folder, name)) for name in (path, path.partition(":")[0])
         )
     }
-    owners = defaultdict(set)
+    paths_by_fingerprint = defaultdict(set)
     for entry in known:
         if entry.path in vanished:
-            owners[entry.fingerprint].add(entry.path)
+            paths_by_fingerprint[entry.fingerprint].add(entry.path)
     in_new_files = {
         (entry.path, entry.fingerprint) for entry in current if entry.path not in old_paths
     }
-    shared = Counter((old, new) for new, mark in in_new_files for old in owners[mark])
+    shared = Counter(
+        (old, new) for new, identity in in_new_files for old in paths_by_fingerprint[identity]
+    )
     sizes = Counter(entry.path for entry in (*known, *current))
 
     def distance(pair: tuple[str, str]) -> tuple[int, int, tuple[str, str]]:
@@ -224,7 +240,6 @@ def _checked_entries(
     A finding is not gone just because its file or rule was not part of this run."""
     # A checked path covers the files below it (`PATH/`), and the places in saved facts (`PATH:`).
     roots = tuple(f"{relative(path)}{end}" for path in checked_paths for end in "/:")
-    # `uncounted` is the separate report on the files whose findings do not affect the exit code.
     uncounted = report.uncounted.inputs if report.uncounted else ()
     unread = {relative(item.path) for item in (*report.unreadable, *uncounted)}
     unread |= {relative(item.path) for item in report.unread}
@@ -243,97 +258,3 @@ def _is_below_root(roots: tuple[str, ...], path: str) -> bool:
     """Returns whether a root such as `./` or `../` contains the path. A relative path need not begin with
     such a root, so this compares how many folders each goes up."""
     return any(not root.strip("./") and root.count("../") >= path.count("../") for root in roots)
-
-
-# Identifies a finding without its line, file name or wording, so that a later run recognises it.
-#
-# Baselines store these values: a change here brings back the findings that users have accepted.
-
-CONTEXT_BYTES = 400
-"""How many bytes around a place are read: a whole CIB can be on one line."""
-_COUNTERS = rb"""\b(?:(?:admin_)?epoch|num_updates|cib-last-written|update-\w+)=["'][^"']*["']"""
-"""The attributes of a CIB that change with every update."""
-_SECRET_NAME = (
-    rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
-)
-_SECRET_VALUES = (
-    # corosync.conf: the key in the file, and options with names of secrets.
-    rb"(?im)^(?P<before>\s*(?:key|" + _SECRET_NAME + rb")\s*[:=]\s*)(?P<value>.*\S)",
-    # A pair that is quoted as a whole.
-    rb"(?i)(?P<before>(?<![=\w])([\"'])" + _SECRET_NAME + rb"=)(?P<value>[^\"'\n]+)(?=\2)",
-    # crm text, and options anywhere: password=x, "password=x y".
-    rb"(?i)(?P<before>(?<![\w.-])[\"']?"
-    + _SECRET_NAME
-    + rb"=)(?P<value>\"[^\"\n]*\"|'[^'\n]*'|[^\s\"'<>]+)",
-    # XML: the name before the value, and after it.
-    rb"(?i)(?P<before>\bname=([\"'])"
-    + _SECRET_NAME
-    + rb"\2[^<>]*?\bvalue=[\"'])(?P<value>[^\"'<>]+)",
-    rb"(?i)(?P<before>\bvalue=[\"'])(?P<value>[^\"'<>]+)(?=[\"'][^<>]*?\bname=[\"']"
-    + _SECRET_NAME
-    + rb"[\"'])",
-)
-"""The values that are left out of a fingerprint. This is part of the stored format, so it must not
-change when more secrets are added to `util.secret`."""
-
-
-def fingerprint(reported: Reported) -> str:
-    """Returns a hash of a finding's code, the severity that it sets itself, the stage at which it makes the
-    real program fail (`blocks`), its first line and its objects."""
-    finding = reported.finding
-    weight = (
-        f"{finding.severity and finding.severity.word} {finding.blocks and finding.blocks.value}"
-    )
-    return digest(reported.code, weight, _first_line(finding.at), *finding_objects(finding))
-
-
-def finding_objects(finding: Finding) -> list[str]:
-    """Returns what a finding is about, apart from the files that it points to."""
-    own_files = {at.source.name for at in (finding.at, *(note.at for note in finding.notes))}
-    return sorted(
-        {
-            f"{kind.value} {os.path.basename(name) if kind is ThingKind.FILE else name}"
-            for kind, name in finding.about
-            if kind is not ThingKind.FILE or name not in own_files
-        }
-    )
-
-
-def surroundings(at: Span) -> str:
-    """Returns a hash of the lines around a span.
-
-    It distinguishes findings with the same fingerprint, as long as those lines do not change."""
-    text, start = _masked_context(at)
-    before, after = text[:start].split(b"\n")[-2:], text[start:].split(b"\n")[:2]
-    return digest(*map(_normalize, before + after))[:8]
-
-
-def digest(*parts: str) -> str:
-    return sha256("\0".join(parts).encode("utf-8", "backslashreplace")).hexdigest()[:32]
-
-
-def _first_line(at: Span) -> str:
-    """Returns the first line of a span. Returns nothing for command output, which differs from run to
-    run."""
-    if isinstance(at.source, Evidence):
-        return ""
-    text, start = _masked_context(at)
-    return _normalize(text[start : start + at.end - at.start].partition(b"\n")[0])
-
-
-def _masked_context(at: Span) -> tuple[bytes, int]:
-    """Returns the text around a span, and the span's offset in it.
-
-    Secrets are masked, because a password could be guessed from its hash."""
-    start = max(0, at.start - CONTEXT_BYTES)
-    text = at.source.data[start : at.start + CONTEXT_BYTES]
-    if re.search(rb"(?i)key|pass|secret|credential", text):
-        for form in _SECRET_VALUES:
-            text = re.sub(form, lambda match: match["before"] + b"*" * len(match["value"]), text)
-    return text, at.start - start
-
-
-def _normalize(text: bytes) -> str:
-    """Returns the text without blanks, the asterisks that mask secrets, backslashes and the counters of a
-    CIB."""
-    return re.sub(rb"[\s*\\]+|" + _COUNTERS, b"", text).decode("latin-1")

@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from hadoctor.engine.results import Skipped
 from hadoctor.facts.subject import Reading, Template
-from hadoctor.finding import Blocks, Finding, Fix, Note, Reach, Reported, guided
+from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 
@@ -161,7 +161,7 @@ def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
     return finding._replace(
         message=restore(finding.message),
         why=restore(finding.why),
-        notes=tuple(Note(note.at, restore(note.text)) for note in finding.notes),
+        notes=tuple(note._replace(text=restore(note.text)) for note in finding.notes),
         fix=finding.fix and finding.fix._replace(title=restore(finding.fix.title)),
         about=tuple(thing._replace(name=restore(thing.name)) for thing in finding.about),
     )

@@ -13,7 +13,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
 from hadoctor.facts.subject import Certainty, Subject
-from hadoctor.finding import Finding, Note, Reach, Reported, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Reach, Reported, Severity, guided
 from hadoctor.source import Span
 from hadoctor.target import Targets
 
@@ -110,7 +110,7 @@ def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[R
         first, *others = deduplicate(findings, ())
         finding = first.finding._replace(
             message=f"{first.finding.message} ({_UNLESS_OTHER_RELEASE})",
-            notes=tuple(Note(other.finding.at, other.finding.message) for other in others),
+            notes=tuple(Occurrence(other.finding.at, other.finding.message) for other in others),
             fix=guided("to check the text for one release, give --target"),
             blocks=None,
             data=None,

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Occurrence, Severity
 from hadoctor.model.options import Schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Junk, Node, Pair, Section, SyntaxProblemKind
@@ -99,9 +99,9 @@ def repetition_notes(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
     """Returns notes for the further places of a repeated fault. The first span is left out, as it is the
     place of the finding."""
     omitted = len(spans) - 1 - NOTES_MAX
-    notes = [Note(span, text) for span in spans[1 : NOTES_MAX + 1]]
+    notes = [Occurrence(span, text) for span in spans[1 : NOTES_MAX + 1]]
     if omitted > 0:
-        notes[-1] = Note(notes[-1].at, f"{text}, and {omitted} more")
+        notes[-1] = Occurrence(notes[-1].at, f"{text}, and {omitted} more")
     return tuple(notes)
 
 

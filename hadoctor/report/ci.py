@@ -11,7 +11,7 @@ from urllib.parse import quote
 from xml.sax.saxutils import escape, quoteattr
 
 from hadoctor.engine import Report
-from hadoctor.engine.baseline import digest, fingerprint
+from hadoctor.engine.fingerprint import digest, fingerprint
 from hadoctor.engine.rule_page import parse_page
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import (

@@ -36,7 +36,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.defect import ForOlderRelease
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Reach, Severity, guided
+from hadoctor.finding import Blocks, Edit, Finding, Fix, Occurrence, Reach, Severity, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.target import Target, release
 
@@ -70,7 +70,7 @@ def _old_release_finding(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
     return Finding(
         f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",
         at=first.at,
-        notes=tuple(Note(form.at, f"now '{form.new_form}'") for form in (first, *others)),
+        notes=tuple(Occurrence(form.at, f"now '{form.new_form}'") for form in (first, *others)),
         why=f"since {first.removed_in}, pcs does not accept {first.what}",
         severity=Severity.INFO,
         fix=guided(f"for a newer release, --target pcs={first.removed_in} lists what to change"),

@@ -40,7 +40,7 @@ ref: refs/heads/main
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SecretsFile
-from hadoctor.finding import Finding, Note, Reach, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Occurrence, Reach, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import is_words_in_brackets
 from hadoctor.rule import Findings, rule
@@ -70,7 +70,7 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
     yield Finding(
         f"{first.name} of '{resource.id}'{more} in a file that Git does not ignore",
         first.name_at,
-        tuple(Note(setting.name_at, "this one, too") for _, setting in secrets[1:4]),
+        tuple(Occurrence(setting.name_at, "this one, too") for _, setting in secrets[1:4]),
         why="anyone with a copy of the repository has it",
         fix=guided("change it, remove it from the history, and add the file to .gitignore"),
     )

@@ -40,7 +40,7 @@ property stonith-enabled=true
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Edit, Finding, Fix, Note, Severity
+from hadoctor.finding import Edit, Finding, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -70,7 +70,9 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         yield Finding(
             f"constraint with unknown node '{name}'{did_you_mean(meant)}",
             element.place(attribute),
-            tuple(Note(referrer.place(key), "and here") for referrer, key, _ in references[1:]),
+            tuple(
+                Occurrence(referrer.place(key), "and here") for referrer, key, _ in references[1:]
+            ),
             why="the constraint has no effect",
             severity=Severity.INFO if only_bans and not meant else None,
             fix=_rename_fix(

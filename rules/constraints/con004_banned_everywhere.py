@@ -39,7 +39,7 @@ Pacemaker Explained, "Location constraints"; crm_simulate of 2.1.5
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.edits import fix
@@ -82,7 +82,7 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
         yield Finding(
             f"constraints ban '{resource.id}' from all nodes: {names}",
             places[-1],
-            tuple(Note(at, "this one, too") for at in places[:-1]),
+            tuple(Occurrence(at, "this one, too") for at in places[:-1]),
             why="it stays stopped as long as these constraints exist",
             fix=fix("remove the constraint for a node that may run it"),
             about=resources(*(part.id for part in resource.walk())),

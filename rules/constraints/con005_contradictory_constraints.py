@@ -44,7 +44,7 @@ crm_simulate of Pacemaker 2.1.5: "An invalid transition was produced"; crm_verif
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, Note, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.constraints import (
@@ -131,7 +131,7 @@ def _cycle_finding(
     cycle: Cycle, message: str, why: str, severity: Severity | None = None
 ) -> Finding:
     first, *others = cycle.constraints
-    notes = tuple(Note(constraint.span, "this one, too") for constraint in others)
+    notes = tuple(Occurrence(constraint.span, "this one, too") for constraint in others)
     about = resources(*cycle.resources)
     return Finding(message, first.span, notes, why=why, severity=severity, about=about)
 

@@ -50,7 +50,7 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Occurrence, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.invalid_text import find_template_tag, is_secret_key
 from hadoctor.model.outline import outline
@@ -94,7 +94,9 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
             message = f"the '{{' in '{shown}' opens a section that is not closed"
         else:
             message = f"section '{name}' is not closed"
-        notes = [Note(brace, "corosync reads this '}' as part of the value") for brace in swallowed]
+        notes = [
+            Occurrence(brace, "corosync reads this '}' as part of the value") for brace in swallowed
+        ]
         # `other` is the line whose indentation shows where the brace is missing.
         if problem.other:
             notes.append(_indentation_note(problem.other))

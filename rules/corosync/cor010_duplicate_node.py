@@ -54,7 +54,7 @@ nodelist {
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Reach, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -73,8 +73,10 @@ def duplicate_node(corosync: Corosync) -> Findings:
                 duplicates.append((kind, entry, earlier))
         if duplicates:
             kind, entry, earlier = duplicates[0]
-            notes = [Note(earlier.span, "the other one")]
-            notes += [Note(duplicate.span, f"same {kind}") for kind, duplicate, _ in duplicates[1:]]
+            notes = [Occurrence(earlier.span, "the other one")]
+            notes += [
+                Occurrence(duplicate.span, f"same {kind}") for kind, duplicate, _ in duplicates[1:]
+            ]
             yield Finding(
                 f"two nodes with the same {kind} '{entry.text}'",
                 at=entry.span,

@@ -55,7 +55,7 @@ quorum {
 * the daemon, started, and `corosync-cmapctl`
 """
 
-from hadoctor.finding import Applicability, Edit, Finding, Fix, Note, Reach, Severity
+from hadoctor.finding import Applicability, Edit, Finding, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_text import illegal_characters
 from hadoctor.model.options import describe_supporting_releases, suggest_section
@@ -110,7 +110,7 @@ def _nested_in_node_finding(place: TreePosition, section: Section) -> Finding:
     return Finding(
         f"nested section '{section.name_span.text}' ends this node",
         at=section.head_span,
-        notes=tuple(Note(span, "this key goes to the next node") for span in later_keys),
+        notes=tuple(Occurrence(span, "this key goes to the next node") for span in later_keys),
         why="before 3.1.10, corosync takes the first '}' as the end of the node",
         severity=Severity.ERROR if later_keys else None,
     )

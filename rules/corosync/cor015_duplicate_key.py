@@ -40,7 +40,7 @@ totem {
 """
 
 from hadoctor.edit import delete
-from hadoctor.finding import Applicability, Finding, Fix, Note, Reach, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_text import illegal_characters, is_secret_key
 from hadoctor.model.outline import TreePosition, is_known_section, outline
@@ -113,8 +113,8 @@ def _duplicate_finding(
         f"duplicate key {key}{detail}",
         at=ignored[0].span,
         notes=(
-            *(Note(pair.span, "ignored too") for pair in ignored[1:9]),
-            Note(effective.span, "this one is used"),
+            *(Occurrence(pair.span, "ignored too") for pair in ignored[1:9]),
+            Occurrence(effective.span, "this one is used"),
         ),
         why="in this section the first one wins" if first_wins else "the last one wins",
         severity=Severity.INFO if equal else None,

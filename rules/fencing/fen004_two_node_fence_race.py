@@ -38,7 +38,7 @@ property stonith-enabled=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Fix, Note, Severity, guided
+from hadoctor.finding import Finding, Fix, Occurrence, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import add_pair, fix
 from hadoctor.model.pacemaker.fencing import (
@@ -69,7 +69,7 @@ def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
     yield Finding(
         "two nodes, but no fence device has a delay",
         devices[0].resource.id_at,
-        tuple(Note(device.resource.id_at, "this one, too") for device in devices[1:]),
+        tuple(Occurrence(device.resource.id_at, "this one, too") for device in devices[1:]),
         why="after a network split the nodes fence each other, and both can go down"
         + ("" if certain else ", unless a quorum device decides"),
         severity=None if certain else Severity.INFO,

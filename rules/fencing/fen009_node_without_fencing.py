@@ -36,7 +36,7 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing import fence_devices, watchdog_timeout
 from hadoctor.model.pacemaker.node_names import NodeNames
@@ -89,7 +89,7 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
             f"no fence device for {quoted(missing, 6)}",
             spans[0] if spans else devices[0].resource.id_at,
             (
-                *(Note(place, "this one, too") for place in spans[1:]),
+                *(Occurrence(place, "this one, too") for place in spans[1:]),
                 *(
                     Note(
                         device.resource.id_at,

@@ -38,7 +38,7 @@ property stonith-enabled=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
@@ -87,7 +87,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         if len(devices) == 2
         else f"'{devices[0].id}' has the same delay for both nodes",
         settings[0].at,
-        tuple(Note(setting.at, "the same delay") for setting in settings[1:]),
+        tuple(Occurrence(setting.at, "the same delay") for setting in settings[1:]),
         why="after a network split both nodes still fence each other at the same time, only later",
         fix=fix(
             "keep only the delay of the device that fences the more important node"

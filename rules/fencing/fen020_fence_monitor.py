@@ -29,7 +29,7 @@ primitive sbd stonith:external/sbd
 * Pacemaker Explained, "Fencing"; Clusters from Scratch, "Configure Fencing"
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Severity, guided
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -75,7 +75,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
             if others
             else f"fence device '{first.id}' has no monitor",
             first.resource.id_at,
-            tuple(Note(device.resource.id_at, "no monitor") for device in others),
+            tuple(Occurrence(device.resource.id_at, "no monitor") for device in others),
             why="nobody notices a broken device until it is needed",
             fix=guided("add op monitor interval=60s"),
         )

@@ -35,7 +35,7 @@ Pacemaker Explained, "Fencing"; the crm shell removes the delay when a third nod
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.fencing import fence_devices
@@ -70,7 +70,7 @@ def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
         yield Finding(
             f"needless {settings[0].name} '{settings[0].value}': with {why}, quorum decides who fences",
             settings[0].at,
-            tuple(Note(setting.at, "this one, too") for setting in settings[1:]),
+            tuple(Occurrence(setting.at, "this one, too") for setting in settings[1:]),
             why="every fencing, and so every recovery, takes that much longer",
             fix=fix("remove the delay", *(remove_pair(setting) for setting in settings)),
         )

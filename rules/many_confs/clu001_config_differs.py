@@ -70,7 +70,7 @@ from collections.abc import Iterator
 from itertools import islice
 
 from hadoctor.facts.kinds import Fleet
-from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Occurrence, Severity, Unchecked, guided
 from hadoctor.model.clusters import (
     Cluster,
     EffectiveValue,
@@ -190,11 +190,14 @@ def _derived_multicast_addresses(diff: SettingDifference) -> list[str]:
 
 def _difference_finding(group: DifferenceGroup, others: list[DifferenceGroup]) -> Finding:
     first, *more = group
-    notes = [Note(first.other_at, "the other file")]
+    notes = [Occurrence(first.other_at, "the other file")]
     for diff in more[: MAX_SHOWN - 1]:
-        notes += [Note(diff.at, "this differs too"), Note(diff.other_at, "the other file")]
+        notes += [
+            Occurrence(diff.at, "this differs too"),
+            Occurrence(diff.other_at, "the other file"),
+        ]
     for diff, *_ in others[: MAX_SHOWN - 1]:
-        notes.append(Note(diff.at, _short_note(diff)))
+        notes.append(Occurrence(diff.at, _short_note(diff)))
     message = _format_message(first, len(more))
     if addresses := _derived_multicast_addresses(first):
         message += f", so the multicast addresses differ too: {listed(addresses)}"

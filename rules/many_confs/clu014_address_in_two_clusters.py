@@ -77,7 +77,7 @@ nodelist {
 """
 
 from hadoctor.facts.kinds import Fleet
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.clusters import Clash, Cluster, find_clashes, is_globally_unique, node_addresses
 from hadoctor.rule import Condition, Findings, rule
 
@@ -122,8 +122,8 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
                 note
                 for clash in [first, *more][:MAX_SHOWN_ADDRESSES]
                 for note in (
-                    Note(clash.owner_claim.at, owner.label),
-                    *((Note(clash.claim.at, "the same here"),) if clash is not first else ()),
+                    Occurrence(clash.owner_claim.at, owner.label),
+                    *((Occurrence(clash.claim.at, "the same here"),) if clash is not first else ()),
                 )
             ),
             why="a host belongs to only one cluster",

@@ -45,7 +45,7 @@ from collections.abc import Iterator
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
@@ -76,8 +76,10 @@ def cloned_identity(peers: Peers) -> Findings:
     for copied, shared in copies.items():
         shown = [kind if kind == MACHINE_ID else f"{kind} '{value}'" for kind, value in shared]
         *others, last = copied
-        notes = tuple(Note(owners[shared[0]][peer], peer.name) for peer in others)
-        notes += tuple(Note(owners[identifier][last], "this, too") for identifier in shared[1:])
+        notes = tuple(Occurrence(owners[shared[0]][peer], peer.name) for peer in others)
+        notes += tuple(
+            Occurrence(owners[identifier][last], "this, too") for identifier in shared[1:]
+        )
         yield Finding(
             f"{listed(peer.name for peer in copied)} have the same {listed(shown)}",
             owners[shared[0]][last],

@@ -35,7 +35,7 @@ primitive web systemd:nginx op monitor interval=60s op stop interval=0 timeout=1
 from collections.abc import Iterator
 
 from hadoctor.defect import ShortStopTimeout
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
 from hadoctor.model.pacemaker.placement import is_complete_configuration
@@ -100,7 +100,7 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
             describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
-                Note(
+                Occurrence(
                     short.allowed.at,
                     f"'{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
@@ -122,7 +122,7 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             describe_missing_timeout([stop.resource.id for stop in unadvised], "stop", pacemaker),
             first.at,
-            tuple(Note(stop.at, f"'{stop.resource.id}'") for stop in others),
+            tuple(Occurrence(stop.at, f"'{stop.resource.id}'") for stop in others),
             why=WHY,
             severity=Severity.INFO,
         )

@@ -33,7 +33,7 @@ property start-failure-is-fatal=false
 * Pacemaker Explained: start-failure-is-fatal, migration-threshold
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import PacemakerResources
@@ -56,7 +56,7 @@ def threshold_vs_start_failure(pacemaker: PacemakerResources) -> Findings:
     above_one = [threshold for threshold in thresholds(pacemaker) if threshold.failures > 1]
     if above_one:
         first, *others = above_one
-        notes = [Note(other.setting.at, f"'{other.setting.value}'") for other in others]
+        notes = [Occurrence(other.setting.at, f"'{other.setting.value}'") for other in others]
         if setting is not None:
             notes.append(Note(setting.at, PROPERTY))
         yield Finding(

@@ -32,7 +32,7 @@ primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
 from hadoctor.model.pacemaker.timing import (
@@ -71,7 +71,7 @@ def timeout_below_advised(pacemaker: PacemakerResources) -> Findings:
             describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
-                Note(
+                Occurrence(
                     short.allowed.at,
                     f"{short.allowed.action} of '{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )

@@ -27,7 +27,7 @@ primitive web apache op monitor interval=10s timeout=20s
 * the advice in the agents' meta-data
 """
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import PacemakerResources
 from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.phrase import quoted
@@ -64,7 +64,9 @@ def monitor_too_frequent(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             f"{names}: monitor interval '{operation.interval}' is very short",
             operation.place("interval"),
-            tuple(Note(monitor.place("interval"), f"'{owner.id}'") for owner, monitor in others),
+            tuple(
+                Occurrence(monitor.place("interval"), f"'{owner.id}'") for owner, monitor in others
+            ),
             why="under load, monitors time out although the service works",
             severity=None if interval_ms < VERY_SHORT_INTERVAL else Severity.INFO,
         )

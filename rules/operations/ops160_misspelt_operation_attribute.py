@@ -29,7 +29,7 @@ primitive app Dummy op monitor interval=20 timeout=40 on-fail=fence
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.agent_history import accepts_parameter
 from hadoctor.model.pacemaker.edits import fix, rename
@@ -73,7 +73,7 @@ def misspelt_operation_attribute(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             f"{quoted(ids)}: unknown operation attribute '{name}'{did_you_mean(meant)}",
             first_setting.name_at,
-            tuple(Note(other.name_at, "this one, too") for other in others),
+            tuple(Occurrence(other.name_at, "this one, too") for other in others),
             why="it has no effect",
             fix=fix(f"set {meant} on the operation instead", *edits),
             about=resources(*ids),

@@ -39,7 +39,7 @@ quorum {
 * the daemon: `Last Man Standing feature is supported only when all cluster nodes votes are set to 1`
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync, remove_keys, set_key
 from hadoctor.rule import Findings, rule
 
@@ -68,7 +68,9 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         yield Finding(
             "last_man_standing requires exactly one vote per node",
             at=lms.span,
-            notes=tuple(Note(entry.span, f"{entry.text} votes") for entry in multiple_votes[:3]),
+            notes=tuple(
+                Occurrence(entry.span, f"{entry.text} votes") for entry in multiple_votes[:3]
+            ),
             why="corosync turns it off when it sees a node with more than one vote",
         )
     # With a tie breaker and an odd number of votes, this is worse. QUO011 reports it.

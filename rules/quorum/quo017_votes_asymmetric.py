@@ -53,7 +53,7 @@ quorum {
 * the daemon: a node with 50 of 52 votes is quorate alone
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
@@ -84,7 +84,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
         yield Finding(
             "no node has a vote",
             at=zero_votes[0].span,
-            notes=tuple(Note(entry.span, "") for entry in zero_votes[1:4]),
+            notes=tuple(Occurrence(entry.span, "") for entry in zero_votes[1:4]),
             why="the cluster never becomes quorate",
             fix=ONE_VOTE_FIX,
             severity=Severity.ERROR,
@@ -93,7 +93,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
         yield Finding(
             f"quorum_votes is 0 for {len(zero_votes)} of {len(nodes)} nodes",
             at=zero_votes[0].span,
-            notes=tuple(Note(entry.span, "") for entry in zero_votes[1:4]),
+            notes=tuple(Occurrence(entry.span, "") for entry in zero_votes[1:4]),
             why="these nodes do not count towards quorum",
             severity=Severity.INFO,
         )

@@ -37,7 +37,7 @@ property no-quorum-policy=stop
 * Pacemaker Explained: constraints
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address, is_passive
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
@@ -78,7 +78,7 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         if has_services
         else f"the cluster manages only the virtual IP {names}, not the service behind it",
         lone_vips[0].id_at,
-        tuple(Note(vip.id_at, "this one, too") for vip in lone_vips[1:]),
+        tuple(Occurrence(vip.id_at, "this one, too") for vip in lone_vips[1:]),
         why="the address does not move when the service fails",
         fix=fix(
             "put the address and its service in one group"

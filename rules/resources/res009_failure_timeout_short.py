@@ -34,7 +34,7 @@ rsc_defaults migration-threshold=3 failure-timeout=1h
   cluster for SQL Server availability groups
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
 from hadoctor.model.pacemaker.timing import (
@@ -62,7 +62,7 @@ def failure_timeout_short(pacemaker: PacemakerResources) -> Findings:
         ):
             by_value.setdefault(expiry.setting.value or "", []).append(expiry)
     for value, (expiry, *others) in by_value.items():
-        notes = tuple(Note(other.setting.at, "this one, too") for other in others)
+        notes = tuple(Occurrence(other.setting.at, "this one, too") for other in others)
         message = f"failure-timeout '{value}' {_describe_owners(pacemaker, [expiry, *others])} is too short"
         if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
             duration = format_milliseconds(slowest.milliseconds)

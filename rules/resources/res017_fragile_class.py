@@ -29,7 +29,7 @@ primitive web systemd:apache2 op monitor interval=30s
 * Linux Standard Base, init script actions; Pacemaker Explained: LSB resource agents
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
@@ -49,6 +49,10 @@ def fragile_class(pacemaker: Pacemaker) -> Findings:
             if others
             else f"'{first.id}' is an init script ({first.agent.name}), not a resource agent",
             first.agent_at,
-            tuple(Note(other.agent_at, f"'{other.agent.name}'") for other in others if other.agent),
+            tuple(
+                Occurrence(other.agent_at, f"'{other.agent.name}'")
+                for other in others
+                if other.agent
+            ),
             why="a wrong exit code of status or stop causes needless restarts, failovers or fencing",
         )

@@ -34,7 +34,7 @@ primitive vip IPaddr2 params ip=10.0.0.9
 from collections.abc import Iterator
 
 from hadoctor.defect import ForOlderRelease
-from hadoctor.finding import Edit, Finding, Note, Reach, Severity
+from hadoctor.finding import Edit, Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS, RetiredAgent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, is_written_before
@@ -67,7 +67,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             if is_removed
             else f"'{first.id}': obsolete agent {name}",
             first.agent_at,
-            tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
+            tuple(Occurrence(other.agent_at, f"'{other.id}'") for other in others),
             why=retired.why,
             # `removed_in` is "0" if the removal is not tied to a release of Pacemaker, so the nodes may
             # still have the agent.
@@ -102,7 +102,7 @@ def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
         finding = Finding(
             f"'{first.id}': {DISTRIBUTIONS[distribution].title} has dropped the agent {name}",
             first.agent_at,
-            tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
+            tuple(Occurrence(other.agent_at, f"'{other.id}'") for other in others),
             why="the device cannot fence" if first.is_fencing else "the resource cannot start",
             severity=Severity.ERROR,
             fix=fix(f"use {successor}" if successor else "replace or remove the resource", *edits),

@@ -35,7 +35,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.finding import Applicability, Edit, Finding, Note, Reach, Severity
+from hadoctor.finding import Applicability, Edit, Finding, Occurrence, Reach, Severity
 from hadoctor.model.cib.load import SCHEMA_NAMES, schema_version
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
@@ -74,7 +74,9 @@ def legacy_promotable_syntax(pacemaker: PacemakerResources, file: PacemakerFile)
     yield Finding(
         f"deprecated names for promotable clones: {words}",
         uses[0].at,
-        tuple(Note(use.at, f"'{use.old}' is now '{use.new}'") for use in uses[1 : MAX_NOTES + 1]),
+        tuple(
+            Occurrence(use.at, f"'{use.old}' is now '{use.new}'") for use in uses[1 : MAX_NOTES + 1]
+        ),
         why="Pacemaker 3 warns about them" + ("" if is_version_3 else ", and so does 2.1.10"),
         severity=Severity.WARNING if is_version_3 else None,
         fix=fix("use the new names", *edits, applicability=Applicability.SAFE),

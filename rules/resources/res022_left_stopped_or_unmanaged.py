@@ -43,7 +43,7 @@ from typing import NamedTuple
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import GUEST_AGENTS, is_agent, setting_text
@@ -125,7 +125,7 @@ def left_stopped_or_unmanaged(
         yield Finding(
             f"{message}: {first.setting.name} is '{first.setting.value}'{where}",
             first.setting.at,
-            tuple(Note(switch.setting.at, f"'{switch.resource}'") for switch in others),
+            tuple(Occurrence(switch.setting.at, f"'{switch.resource}'") for switch in others),
             why=why,
             severity=Severity.INFO if only_guests else None,
             fix=fix(

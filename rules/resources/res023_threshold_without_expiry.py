@@ -35,7 +35,7 @@ property no-quorum-policy=stop
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.edits import add_pair, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
 from hadoctor.model.pacemaker.resources import Resource
@@ -67,7 +67,7 @@ def threshold_without_expiry(pacemaker: PacemakerResources) -> Findings:
             f"migration-threshold '{setting.value}' without failure-timeout for {names}",
             setting.at,
             tuple(
-                Note(other_setting.at, f"'{other_resources[0].id}'")
+                Occurrence(other_setting.at, f"'{other_resources[0].id}'")
                 for other_setting, other_resources in others
             ),
             why="failures never expire: after too many, a node stays excluded until someone cleans up",

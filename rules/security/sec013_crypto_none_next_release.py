@@ -38,7 +38,7 @@ quorum {
 * the daemon, its main branch after 3.1.10
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync, set_key
 from hadoctor.rule import Condition, Findings, rule
 
@@ -57,7 +57,7 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
                 + (" are" if set_to_none[1:] else " is")
                 + " none",
                 at=set_to_none[0].span,
-                notes=tuple(Note(entry.span, "") for entry in set_to_none[1:]),
+                notes=tuple(Occurrence(entry.span, "") for entry in set_to_none[1:]),
                 why="releases after 3.1.10 reject it unless they are built to allow it",
             )
         return

@@ -57,7 +57,7 @@ totem {
   was lost when the first link was cut, with neither it was not
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Occurrence, Severity, guided
 from hadoctor.model.corosync import Corosync, ping_timers
 from hadoctor.rule import Findings, rule
 
@@ -105,7 +105,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
         yield Finding(
             message,
             at=at,
-            notes=tuple(Note(place, "and here") for place in others),
+            notes=tuple(Occurrence(place, "and here") for place in others),
             why=why,
             severity=severity,
             fix=guided(

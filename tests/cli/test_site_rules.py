@@ -54,6 +54,14 @@ def test_the_services_of_a_site_count_only_for_the_call_that_names_them():
     assert not hadoctor.check("n1.json", settings=settings).findings
 
 
+def test_any_further_note_of_a_site_rule_makes_its_finding_new(cli):
+    assert cli(f"{CHECK} --write-baseline known.json").code == 0
+    assert cli(f"{CHECK} --baseline known.json").code == 0
+    with_note = RULE.replace("at=entry.span", 'at=entry.span, notes=(Note(entry.span, "too"),)')
+    put(FILE, with_note.replace("Finding, Severity", "Finding, Note, Severity"))
+    assert severities(cli, f"{CHECK} --baseline known.json") == {"ACME001": "warning"}
+
+
 def test_an_editor_accepts_their_codes_but_runs_nothing():
     put(FILE, TRACE)
     put("hadoctor.toml", 'rules = ["ha-rules"]\nselect = ["ACME", "SEC001"]')

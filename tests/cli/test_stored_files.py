@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.cli import generate_folder
 from hadoctor.collect.inputs import snapshot
-from hadoctor.engine.site_rules import trust_list_path
+from hadoctor.engine.site_trust import trust_list_path
 from hadoctor.facts import Missing
 from tests.cli.test_settings import CONF, put
 from tests.cli.test_site_rules import FILE, RULE

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.baseline import fingerprint
+from hadoctor.engine.fingerprint import fingerprint
 from hadoctor.engine.fix import fix
 from hadoctor.finding import Applicability
 from hadoctor.report import FORMATS, renderer

@@ -58,7 +58,7 @@ nodelist {
 * Pacemaker Explained, "Cluster Nodes"
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
@@ -88,6 +88,6 @@ def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"the CIB lacks {names} from corosync.conf",
             next(iter(node_lists.cib.values())).span,
-            notes=tuple(Note(node.span, f"'{node.label}'") for node in missing[:8]),
+            notes=tuple(Occurrence(node.span, f"'{node.label}'") for node in missing[:8]),
             why="it has not joined yet, or has another name in the CIB",
         )

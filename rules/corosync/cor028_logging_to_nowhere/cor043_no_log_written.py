@@ -36,7 +36,7 @@ logging {
 * the daemon, `corosync -t` and started
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
+from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Severity, guided
 from hadoctor.model.corosync import Corosync, logs_to, set_key, subsystems
 from hadoctor.rule import Findings, rule
 
@@ -77,7 +77,7 @@ def no_log_written(corosync: Corosync) -> Findings:
         yield Finding(
             "logging is off: no syslog, standard error or log file",
             at=entries[0].span,
-            notes=tuple(Note(entry.span, "off too") for entry in entries[1:]),
+            notes=tuple(Occurrence(entry.span, "off too") for entry in entries[1:]),
             why="after a failure there are no logs to find the cause",
             fix=Fix(
                 "set to_syslog: yes",

@@ -37,7 +37,7 @@ property stonith-enabled=true
 * the meta-data of the agents, fence-agents 4.12
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -57,7 +57,7 @@ def board_without_node(pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"'{boards[0].id}' controls only one machine but does not say which node that is",
             boards[0].resource.id_at,
-            tuple(Note(board.resource.id_at, "this one, too") for board in boards[1:]),
+            tuple(Occurrence(board.resource.id_at, "this one, too") for board in boards[1:]),
             why="the fencer uses it for every node, and resets the wrong machine",
             fix=fix("add pcmk_host_list with the name of that node"),
         )

@@ -26,7 +26,7 @@ primitive web apache op monitor interval=10s timeout=20s
 * Pacemaker Explained: start-delay
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import PacemakerResources
 from hadoctor.phrase import quoted
@@ -49,6 +49,9 @@ def first_monitor_delayed(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             f"{names}: start-delay '{operation.get('start-delay')}' postpones the first monitor",
             operation.place("start-delay"),
-            tuple(Note(monitor.place("start-delay"), f"'{owner.id}'") for owner, monitor in others),
+            tuple(
+                Occurrence(monitor.place("start-delay"), f"'{owner.id}'")
+                for owner, monitor in others
+            ),
             why="the cluster notices an unsuccessful start that much later",
         )

@@ -16,7 +16,7 @@ from hadoctor.collect.inputs.embedded.flow import Branch, Call, OtherLine, Shell
 from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CONF, CRM, NOTATIONS, PCS, is_template
 from hadoctor.collect.inputs.restore import BOM, Alteration, plain_pieces
-from hadoctor.finding import Edit, Finding, Fix, Note, guided
+from hadoctor.finding import Edit, Finding, Fix, Occurrence, guided
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, KEYWORDS, statement_of
 from hadoctor.model.invalid_text import decode_utf8, look_alikes
 from hadoctor.source import Source, Span
@@ -654,7 +654,7 @@ def _finding(same_cause: Sequence[Fault]) -> Finding:
     return Finding(
         first.cause,
         first.at,
-        tuple(Note(lines[line], "here too") for line in sorted(lines)[1:]),
+        tuple(Occurrence(lines[line], "here too") for line in sorted(lines)[1:]),
         why="the command fails or does something else"
         + ("" if read_as_written else "; other findings are about what was meant"),
         fix=fix,

@@ -52,7 +52,7 @@ from hadoctor.facts.subject import (
     Template,
     with_parts,
 )
-from hadoctor.finding import Blocks, Finding, Note, Unchecked, guided
+from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.syntax.derived import DerivedSource, Piece, changes_only_words, copied_piece
 from hadoctor.target import Targets
@@ -502,7 +502,7 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
         return Finding(
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
-            tuple(Note(other, "another one") for other in others[: _MAX_LISTED - 1]),
+            tuple(Occurrence(other, "another one") for other in others[: _MAX_LISTED - 1]),
             why="nothing replaces them when the file is loaded",
             fix=guided("replace them with the real values"),
         )
