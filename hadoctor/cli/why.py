@@ -39,7 +39,7 @@ from hadoctor.scheduler.why.search import Search
 from hadoctor.source import suggest
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.history.incident import History
+    from hadoctor.facts.logs.incidents import History
 
 FORMATS = ("human", "json")
 

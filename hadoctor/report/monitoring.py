@@ -22,7 +22,8 @@ _PLANNED_PHRASES = {
 
 def planned_clauses(states: tuple[PlannedState, ...]) -> Iterator[str]:
     """Yields a clause for the nodes of each state and age."""
-    from hadoctor.facts.node.wording import ago, listed
+    from hadoctor.facts.node.wording import ago
+    from hadoctor.phrase import listed
 
     nodes: dict[str, list[str]] = {}
     for planned in states:

@@ -12,7 +12,7 @@ from hadoctor.source import Span
 from hadoctor.util.formats import WHY
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.history.incident import History, Incident
+    from hadoctor.facts.logs.incidents import History, Incident
 
 Line = list[Piece]
 

@@ -2,7 +2,7 @@
 
 from io import StringIO
 
-from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew, Step, Trigger
+from hadoctor.facts.logs.incidents import History, Incident, Line, Outage, Skew, Step, Trigger
 from hadoctor.report.history import render_history
 from hadoctor.report.history.words import HistoryReport
 

@@ -6,7 +6,7 @@ from importlib import resources
 import jsonschema
 import pytest
 
-from hadoctor.diagnosis.history.incident import Outage
+from hadoctor.facts.logs.incidents import Outage
 from hadoctor.report.history.words import describe_pattern, format_downtime
 from tests.report.accounts import DAY, NIGHT, PAUSE, account, fencing, told
 

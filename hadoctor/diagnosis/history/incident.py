@@ -8,14 +8,7 @@ from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.logs.events import Event, NodeLog
-from hadoctor.facts.logs.incidents import History as History
-from hadoctor.facts.logs.incidents import Incident as Incident
-from hadoctor.facts.logs.incidents import Lead as Lead
-from hadoctor.facts.logs.incidents import Line as Line
-from hadoctor.facts.logs.incidents import Outage as Outage
-from hadoctor.facts.logs.incidents import Skew as Skew
-from hadoctor.facts.logs.incidents import Step as Step
-from hadoctor.facts.logs.incidents import Trigger as Trigger
+from hadoctor.facts.logs.incidents import Line, Step
 
 ROUNDING_ERROR = 1.1
 """Seconds by which the time stamps of one message may differ, as some logs have only whole seconds."""

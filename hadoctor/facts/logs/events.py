@@ -9,16 +9,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.facts.logs.catalogue import MessageExplanation as MessageExplanation
 from hadoctor.facts.logs.catalogue import (
     MessageKind,
     Use,
     match_line,
     message_kinds,
 )
-from hadoctor.facts.logs.catalogue import explain_kind as explain_kind
-from hadoctor.facts.logs.catalogue import explain_message as explain_message
-from hadoctor.facts.logs.catalogue import kind_of_symptom as kind_of_symptom
 from hadoctor.facts.logs.failures import (
     EXIT_REASON,
     HARMLESS,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from hadoctor.phrase import listed as listed
 from hadoctor.source import Evidence, Span
 
 

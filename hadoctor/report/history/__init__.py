@@ -21,8 +21,8 @@ from hadoctor.util.formats import HISTORY
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
-    from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage
     from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.facts.logs.incidents import History, Incident, Line, Outage
     from hadoctor.report.text import Lines
 
 __all__ = ["FORMATS", "HistoryReport", "render_history"]

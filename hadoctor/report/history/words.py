@@ -15,8 +15,8 @@ from hadoctor.phrase import listed
 from hadoctor.report.text import plural
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew
     from hadoctor.facts.logs.events import NodeLog
+    from hadoctor.facts.logs.incidents import History, Incident, Line, Outage, Skew
 
 TITLE = "what happened, according to the logs"
 MAX_EVIDENCE_LINES = 4

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor import __version__
 from hadoctor.diagnosis.account import main_incident
-from hadoctor.diagnosis.history.incident import History, Incident, Line
+from hadoctor.facts.logs.incidents import History, Incident, Line
 from hadoctor.report.history import words
 from hadoctor.report.history.words import TITLE, HistoryReport, find_series
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, tag

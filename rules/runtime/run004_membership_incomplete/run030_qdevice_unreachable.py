@@ -40,7 +40,8 @@ While the server of the quorum device is being restarted.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import error_lines, explain_message, quote_best_line
+from hadoctor.facts.logs.catalogue import explain_message
+from hadoctor.facts.logs.events import error_lines, quote_best_line
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import (
     QdeviceHealth,
